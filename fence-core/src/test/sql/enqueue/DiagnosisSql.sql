@@ -4,17 +4,17 @@ select
   (
     select (durable.scope.disabled_at is not null)
     from durable.scope
-    where durable.scope.scope_key = request.scope_key
+    where durable.scope.scope_key = :scope_key
   ) as is_disabled,
   (
     select (durable.scope.moved_at is not null)
     from durable.scope
-    where durable.scope.scope_key = request.scope_key
+    where durable.scope.scope_key = :scope_key
   ) as is_moved,
   (
-    select (durable.scope.scope_id <> request.scope_id)
+    select (durable.scope.scope_id <> :scope_id)
     from durable.scope
-    where durable.scope.scope_key = request.scope_key
+    where durable.scope.scope_key = :scope_key
   ) as scope_collides,
   existing.work_id as existing_id,
   existing.fingerprint as existing_fingerprint,
@@ -23,7 +23,7 @@ select
       select durable.unfinished_work.state
       from durable.unfinished_work
       where (
-        durable.unfinished_work.scope_key = request.scope_key
+        durable.unfinished_work.scope_key = :scope_key
         and durable.unfinished_work.work_id = existing.work_id
       )
     ),
@@ -32,7 +32,7 @@ select
       select 'succeeded'
       from durable.permit
       where (
-        durable.permit.scope_key = request.scope_key
+        durable.permit.scope_key = :scope_key
         and durable.permit.work_id = existing.work_id
         and durable.permit.state = cast('applied' as durable.permit_state)
       )
@@ -40,35 +40,20 @@ select
     )
   ) as existing_state,
   (request.deadline_at <= pg_catalog.clock_timestamp()) as deadline_passed
-from unnest(
-  cast(
-    :request_work_id
-    as uuid[]
-  ),
-  cast(
-    :request_scope_key
-    as bigint[]
-  ),
-  cast(
-    :request_scope_id
-    as text[]
-  ),
-  cast(
-    :request_name
-    as text[]
-  ),
-  cast(
-    :request_idempotency_key
-    as text[]
-  ),
-  cast(
-    :request_deadline_at
-    as timestamp with time zone[]
-  )
-) with ordinality as request (
+from unnest(cast(
+  :request_work_id
+  as uuid[]
+), cast(
+  :request_name
+  as text[]
+), cast(
+  :request_idempotency_key
+  as text[]
+), cast(
+  :request_deadline_at
+  as timestamp with time zone[]
+)) with ordinality as request (
   work_id,
-  scope_key,
-  scope_id,
   name,
   idempotency_key,
   deadline_at,
@@ -78,7 +63,7 @@ from unnest(
     select durable.work.work_id, durable.work.fingerprint, durable.work.final_state
     from durable.work
     where (
-      durable.work.scope_key = request.scope_key
+      durable.work.scope_key = :scope_key
       and durable.work.idempotency_key between request.idempotency_key and request.idempotency_key
       and durable.work.contract_name = request.name
     )

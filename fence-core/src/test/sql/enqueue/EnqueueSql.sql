@@ -18,13 +18,13 @@ select
   ),
   pg_catalog.set_config(
     'durable.scopes',
-    '{' || :single_scope_key || '}',
+    '{' || :scope_key || '}',
     true
   ),
   pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
-  pg_catalog.pg_advisory_xact_lock_shared(:single_scope_key),
+  pg_catalog.pg_advisory_xact_lock_shared(:scope_key),
   case
-    when pg_catalog.current_setting('transaction_isolation') <> 'read committed' then durable.require_current_snapshot(array[:single_scope_key])
+    when pg_catalog.current_setting('transaction_isolation') <> 'read committed' then durable.require_current_snapshot(array[:scope_key])
   end;
 
 -- EnqueueSql.CALLER_TRANSACTION.insertSingle[2]
@@ -46,7 +46,7 @@ with
     )
     select
       pg_catalog.clock_timestamp(),
-      :single_scope_key,
+      :scope_key,
       :single_contract_key,
       cast(:single_work_id as uuid),
       cast(:single_provider_key as uuid),
@@ -62,8 +62,8 @@ with
       (exists (select 1 as one
       from durable.scope
       where (
-        durable.scope.scope_key = :single_scope_key
-        and durable.scope.scope_id = :single_scope_id
+        durable.scope.scope_key = :scope_key
+        and durable.scope.scope_id = :scope_id
         and durable.scope.disabled_at is null
         and durable.scope.moved_at is null
       )))
@@ -107,7 +107,7 @@ with
         cast(:single_not_before as timestamp with time zone),
         (inserted.enqueued_at + (:single_delay * interval '1 microsecond'))
       ),
-      :single_scope_key,
+      :scope_key,
       :single_contract_key,
       cast(
         coalesce(:single_rank, 4)
@@ -191,39 +191,8 @@ select
 -- EnqueueSql.CALLER_TRANSACTION.insertSingle[3]
 RELEASE SAVEPOINT durable_enqueue;
 
--- EnqueueSql.CALLER_TRANSACTION.lockScopes[0]: EnqueueSql.CALLER_TRANSACTION.insertSingle[0]
--- EnqueueSql.CALLER_TRANSACTION.lockScopes[1]
-select
-  pg_catalog.set_config(
-    'durable.callers_scopes',
-    coalesce(
-      pg_catalog.current_setting('durable.scopes', true),
-      ''
-    ),
-    true
-  ),
-  pg_catalog.set_config(
-    'durable.scopes',
-    cast(cast(
-      :scopes
-      as bigint[]
-    ) as varchar),
-    true
-  ),
-  pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
-  (
-    select count(pg_catalog.pg_advisory_xact_lock_shared(scope.scope_key))
-    from unnest(cast(
-      :scopes
-      as bigint[]
-    )) as scope (scope_key)
-  ),
-  case
-    when pg_catalog.current_setting('transaction_isolation') <> 'read committed' then durable.require_current_snapshot(cast(
-      :scopes
-      as bigint[]
-    ))
-  end;
+-- EnqueueSql.CALLER_TRANSACTION.lockScope[0]: EnqueueSql.CALLER_TRANSACTION.insertSingle[0]
+-- EnqueueSql.CALLER_TRANSACTION.lockScope[1]: EnqueueSql.CALLER_TRANSACTION.insertSingle[1]
 
 -- EnqueueSql.CALLER_TRANSACTION.single: EnqueueSql.CALLER_TRANSACTION.insertSingle[2]
 -- EnqueueSql.INSERT_BATCH[0]: InsertJobsSql.BATCH
@@ -250,56 +219,18 @@ select
   end || pg_catalog.set_config('client_min_messages', 'warning', true)),
   pg_catalog.set_config(
     'durable.scopes',
-    '{' || :single_scope_key || '}',
+    '{' || :scope_key || '}',
     true
   ),
   pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
-  pg_catalog.pg_advisory_xact_lock_shared(:single_scope_key),
+  pg_catalog.pg_advisory_xact_lock_shared(:scope_key),
   case
-    when pg_catalog.current_setting('transaction_isolation') <> 'read committed' then durable.require_current_snapshot(array[:single_scope_key])
+    when pg_catalog.current_setting('transaction_isolation') <> 'read committed' then durable.require_current_snapshot(array[:scope_key])
   end;
 
 -- EnqueueSql.LIBRARY_TRANSACTION.insertSingle[1]: EnqueueSql.SINGLE
 
--- EnqueueSql.LIBRARY_TRANSACTION.lockScopes[0]
-select
-  pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
-  pg_catalog.set_config('enable_seqscan', 'off', true),
-  pg_catalog.set_config('enable_bitmapscan', 'off', true),
-  pg_catalog.set_config('enable_hashjoin', 'off', true),
-  pg_catalog.set_config('enable_mergejoin', 'off', true),
-  pg_catalog.set_config('enable_material', 'off', true),
-  pg_catalog.set_config('enable_memoize', 'off', true),
-  pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
-  pg_catalog.set_config('jit', 'off', true),
-  (case
-    when pg_catalog.current_setting('synchronous_commit') in (
-      'on', 'remote_apply'
-    ) then ''
-    else pg_catalog.set_config('synchronous_commit', 'on', true)
-  end || pg_catalog.set_config('client_min_messages', 'warning', true)),
-  pg_catalog.set_config(
-    'durable.scopes',
-    cast(cast(
-      :scopes
-      as bigint[]
-    ) as varchar),
-    true
-  ),
-  pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
-  (
-    select count(pg_catalog.pg_advisory_xact_lock_shared(scope.scope_key))
-    from unnest(cast(
-      :scopes
-      as bigint[]
-    )) as scope (scope_key)
-  ),
-  case
-    when pg_catalog.current_setting('transaction_isolation') <> 'read committed' then durable.require_current_snapshot(cast(
-      :scopes
-      as bigint[]
-    ))
-  end;
+-- EnqueueSql.LIBRARY_TRANSACTION.lockScope[0]: EnqueueSql.LIBRARY_TRANSACTION.insertSingle[0]
 
 -- EnqueueSql.LIBRARY_TRANSACTION.single: EnqueueSql.SINGLE
 -- EnqueueSql.RELEASE_SAVEPOINT[0]
@@ -338,7 +269,7 @@ with
     )
     select
       pg_catalog.clock_timestamp(),
-      :single_scope_key,
+      :scope_key,
       :single_contract_key,
       cast(:single_work_id as uuid),
       cast(:single_provider_key as uuid),
@@ -354,8 +285,8 @@ with
       (exists (select 1 as one
       from durable.scope
       where (
-        durable.scope.scope_key = :single_scope_key
-        and durable.scope.scope_id = :single_scope_id
+        durable.scope.scope_key = :scope_key
+        and durable.scope.scope_id = :scope_id
         and durable.scope.disabled_at is null
         and durable.scope.moved_at is null
       )))
@@ -399,7 +330,7 @@ with
         cast(:single_not_before as timestamp with time zone),
         (inserted.enqueued_at + (:single_delay * interval '1 microsecond'))
       ),
-      :single_scope_key,
+      :scope_key,
       :single_contract_key,
       cast(
         coalesce(:single_rank, 4)

@@ -1,6 +1,6 @@
 -- FirstUseSql.INSERT[0]
 insert into durable.scope (scope_key, scope_id)
-select request.scope_key, request.scope_id
+select :scope_key, :scope_id
 from (
   select durable.store.epoch_no
   from durable.store
@@ -13,14 +13,6 @@ from (
     and durable.store.min_writer_version <= durable.store.schema_version
   )
 ) as expected_store
-  cross join unnest(cast(
-    :request_scope_key
-    as bigint[]
-  ), cast(
-    :request_scope_id
-    as text[]
-  )) with ordinality as request (scope_key, scope_id, ordinality)
-order by request.scope_key
 on conflict
 do nothing;
 

@@ -3,8 +3,6 @@ with
   eligible as materialized (
     select
       request.work_id,
-      request.scope_key,
-      request.scope_id,
       request.contract_key,
       request.fingerprint,
       request.provider_key,
@@ -24,14 +22,6 @@ with
         cast(
           :request_work_id
           as uuid[]
-        ),
-        cast(
-          :request_scope_key
-          as bigint[]
-        ),
-        cast(
-          :request_scope_id
-          as text[]
         ),
         cast(
           :request_contract_key
@@ -87,8 +77,6 @@ with
         )
       ) with ordinality as request (
         work_id,
-        scope_key,
-        scope_id,
         contract_key,
         fingerprint,
         provider_key,
@@ -111,18 +99,14 @@ with
       and durable.store.min_writer_version <= 1
       and durable.store.min_reader_version <= durable.store.min_writer_version
       and durable.store.min_writer_version <= durable.store.schema_version
-      and (request.scope_id = any (array (select durable.scope.scope_id
+      and (exists (select 1 as one
       from durable.scope
       where (
-        durable.scope.scope_key = any (
-          cast(
-            :scopes
-            as bigint[]
-          )
-        )
+        durable.scope.scope_key = :scope_key
+        and durable.scope.scope_id = :scope_id
         and durable.scope.disabled_at is null
         and durable.scope.moved_at is null
-      ))))
+      )))
       and (request.contract_key = any (array (select durable.contract.contract_key
       from durable.contract
       where durable.contract.contract_key = any (
@@ -152,7 +136,7 @@ with
     )
     select
       eligible.enqueued_at,
-      eligible.scope_key,
+      :scope_key,
       eligible.contract_key,
       eligible.work_id,
       eligible.provider_key,
@@ -192,7 +176,7 @@ with
         eligible.not_before,
         (eligible.enqueued_at + (eligible.delay * interval '1 microsecond'))
       ),
-      eligible.scope_key,
+      :scope_key,
       eligible.contract_key,
       cast(
         coalesce(eligible.rank, 4)

@@ -23,8 +23,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enqueues one batch, usually in one round trip. If some jobs are not inserted, a second round trip
- * determines why, and a third inserts those whose scope or contract row was missing.
+ * Enqueues jobs of one scope, usually in one round trip. If some jobs are not inserted, a second
+ * round trip determines why, and a third inserts those whose scope or contract row was missing.
  */
 final class EnqueueCall {
 

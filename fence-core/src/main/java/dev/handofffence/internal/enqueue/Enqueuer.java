@@ -39,16 +39,16 @@ public final class Enqueuer {
   /** Enqueues all jobs or none. The transaction remains usable if a request cannot be enqueued. */
   public List<EnqueueResult> enqueue(
       Connection transaction, String scope, List<WorkRequest<?, ?>> requests) throws SQLException {
-    return enqueue(transaction, encoder.encode(scope, requests));
-  }
-
-  /** Enqueues requests that are already {@linkplain #encode encoded}. */
-  public List<EnqueueResult> enqueue(Connection transaction, List<NewWork> jobs)
-      throws SQLException {
+    List<NewWork> jobs = encoder.encode(scope, requests);
     return jobs.size() <= 1
         ? sendAll(transaction, EnqueueSql.CALLER_TRANSACTION, jobs)
         : SAVEPOINT.run(
             transaction, () -> sendAll(transaction, EnqueueSql.CALLER_TRANSACTION, jobs));
+  }
+
+  /** Enqueues a request that is already {@linkplain #encode encoded}. */
+  public EnqueueResult enqueue(Connection transaction, NewWork job) throws SQLException {
+    return sendAll(transaction, EnqueueSql.CALLER_TRANSACTION, List.of(job)).get(0);
   }
 
   /**

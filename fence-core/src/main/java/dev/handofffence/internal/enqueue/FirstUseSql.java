@@ -16,7 +16,6 @@ import dev.handofffence.internal.sql.InsertSelect;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
-import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
 import java.time.Duration;
 import java.util.List;
@@ -29,16 +28,14 @@ import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Inserts any missing {@code scope} and {@code contract} rows for a batch of new jobs. Rows are
- * inserted in primary key order, so that concurrent batches cannot deadlock.
+ * Inserts any missing {@code scope} and {@code contract} rows for a batch of new jobs. Contracts
+ * are inserted in primary key order, so that concurrent batches cannot deadlock.
  */
 final class FirstUseSql {
 
   /** Has one row if the store and the epoch are the expected ones, and no row otherwise. */
   private static final Table<?> EXPECTED_STORE =
       select(STORE.EPOCH_NO).from(STORE).where(StoreSql.IS_USABLE).asTable("expected_store");
-
-  private static final ArrayTable<NewWork> SCOPES = new ArrayTable<>(List.of(SCOPE_KEY, SCOPE_ID));
 
   private static final List<Mapping<?>> CONTRACT_COLUMNS =
       List.of(
@@ -64,30 +61,24 @@ final class FirstUseSql {
   private static final ArrayTable<NewWork> CONTRACTS =
       new ArrayTable<>(CONTRACT_COLUMNS.stream().map(Mapping::source).toList());
 
-  private static final Script INSERT = Script.of(insertScopes(), insertContracts());
+  private static final Script INSERT = Script.of(insertScope(), insertContracts());
 
   /** A column to insert, the array that carries its values, and the SQL that converts them. */
   private record Mapping<T>(Field<T> target, ArrayColumn<NewWork, ?> source, Field<T> value) {}
 
   private FirstUseSql() {}
 
-  /** Adds the inserts to a round trip that has already locked the epoch and the scopes. */
-  static void append(RoundTrip roundTrip, StoreIdentity store, List<NewWork> jobs) {
-    Binds binds = SCOPES.bind(StoreSql.bind(new Binds(), store), jobs);
-    roundTrip.add(INSERT, CONTRACTS.bind(binds, jobs));
+  /** Adds the inserts to a round trip that has already locked the epoch and the scope. */
+  static void append(RoundTrip roundTrip, Binds storeAndScope, List<NewWork> jobs) {
+    roundTrip.add(INSERT, CONTRACTS.bind(storeAndScope, jobs));
   }
 
-  private static Statement insertScopes() {
+  private static Statement insertScope() {
     return Statement.of(
         new InsertSelect()
-            .set(SCOPE.SCOPE_KEY, SCOPE_KEY.field())
-            .set(SCOPE.SCOPE_ID, SCOPE_ID.field())
-            .build(
-                insertInto(SCOPE),
-                select ->
-                    select
-                        .from(EXPECTED_STORE.crossJoin(SCOPES.table()))
-                        .orderBy(SCOPE_KEY.field()))
+            .set(SCOPE.SCOPE_KEY, SCOPE_KEY)
+            .set(SCOPE.SCOPE_ID, SCOPE_ID)
+            .build(insertInto(SCOPE), select -> select.from(EXPECTED_STORE))
             .onConflictDoNothing());
   }
 

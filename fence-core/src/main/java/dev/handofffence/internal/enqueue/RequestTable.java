@@ -2,8 +2,8 @@ package dev.handofffence.internal.enqueue;
 
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
-import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
+import static org.jooq.impl.DSL.param;
 
 import dev.handofffence.WorkRequest;
 import dev.handofffence.internal.sql.ArrayColumn;
@@ -19,6 +19,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jooq.DataType;
 import org.jooq.Field;
+import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
 
@@ -30,10 +31,13 @@ final class RequestTable {
 
   static final int DEFAULT_RANK = MAX_PRIORITY - WorkRequest.DEFAULT_PRIORITY;
 
+  // All requests of a batch have the same scope.
+  static final Param<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
+  static final Param<String> SCOPE_ID = param("scope_id", SQLDataType.CLOB);
+
   static final ArrayColumn<NewWork, UUID> WORK_ID = column(WORK.WORK_ID, NewWork::id);
   static final ArrayColumn<NewWork, UUID> PROVIDER_KEY =
       column(WORK.PROVIDER_KEY, NewWork::providerKey);
-  static final ArrayColumn<NewWork, Long> SCOPE_KEY = column(WORK.SCOPE_KEY, NewWork::scopeKey);
   static final ArrayColumn<NewWork, Long> CONTRACT_KEY =
       column(WORK.CONTRACT_KEY, job -> job.settings().key());
   static final ArrayColumn<NewWork, byte[]> FINGERPRINT =
@@ -65,7 +69,6 @@ final class RequestTable {
   static final ArrayColumn<NewWork, byte[]> DESCRIPTION =
       column(WORK.DESCRIPTION, NewWork::description);
 
-  static final ArrayColumn<NewWork, String> SCOPE_ID = column(SCOPE.SCOPE_ID, NewWork::scope);
   static final ArrayColumn<NewWork, String> CONTRACT_NAME =
       column(CONTRACT.NAME, job -> job.contract().name());
 
@@ -74,8 +77,6 @@ final class RequestTable {
       new ArrayTable<>(
           List.of(
               WORK_ID,
-              SCOPE_KEY,
-              SCOPE_ID,
               CONTRACT_KEY,
               FINGERPRINT,
               PROVIDER_KEY,
@@ -92,8 +93,7 @@ final class RequestTable {
 
   /** The columns that {@link DiagnosisSql} needs to find out why a job was not inserted. */
   static final ArrayTable<NewWork> IDENTITIES =
-      new ArrayTable<>(
-          List.of(WORK_ID, SCOPE_KEY, SCOPE_ID, CONTRACT_NAME, IDEMPOTENCY_KEY, DEADLINE));
+      new ArrayTable<>(List.of(WORK_ID, CONTRACT_NAME, IDEMPOTENCY_KEY, DEADLINE));
 
   private RequestTable() {}
 

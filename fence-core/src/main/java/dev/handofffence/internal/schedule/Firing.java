@@ -172,7 +172,7 @@ record Firing(
   /** Enqueues a job, and returns false if its run already has one, whatever its payload. */
   private boolean enqueueOnce(NewWork job) throws SQLException {
     try {
-      return !context.enqueuer().enqueue(transaction, List.of(job)).get(0).isDuplicate();
+      return !context.enqueuer().enqueue(transaction, job).isDuplicate();
     } catch (FenceException e) {
       if (e.problem() == Problem.IDEMPOTENCY_CONFLICT) {
         return false;

@@ -8,14 +8,11 @@ import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkRequest;
-import dev.handofffence.fixture.Background;
-import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Concurrently;
 import dev.handofffence.fixture.CountingConnections;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.EnqueueFixture;
 import dev.handofffence.fixture.PageReads;
-import dev.handofffence.fixture.Waits;
 import dev.handofffence.fixture.WorkRows;
 import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.store.StoreIdentity;
@@ -70,64 +67,52 @@ class EnqueueSqlTest {
   @Test
   void mixedBatch_hasOneResultPerRequest() throws SQLException {
     var request = SEND.request("key", "one");
-    run(database.runtime(), List.of(job("a", request), job("disabled", request)));
-    database.execute(EnqueueFixture.DISABLE + " WHERE scope_id = 'disabled'");
+    run(database.runtime(), jobs(request));
 
     var results =
         run(
             database.runtime(),
-            List.of(
-                job("new", request),
-                job("a", request),
-                job("disabled", request),
-                job("a", SEND.request("key", "other")),
-                job("a", SEND.request("late", "x").deadline(Instant.EPOCH))));
+            jobs(
+                SEND.request("new", "one"),
+                request,
+                SEND.request("key", "other"),
+                SEND.request("late", "x").deadline(Instant.EPOCH)));
 
     assertThat(results.subList(0, 2))
         .extracting(result -> result.orElseThrow().isDuplicate())
         .containsExactly(false, true);
-    assertThat(results.subList(2, 5))
+    assertThat(results.subList(2, 4))
         .containsExactly(
-            OperationResult.failure(Problem.SCOPE_DISABLED),
             OperationResult.failure(Problem.IDEMPOTENCY_CONFLICT),
             OperationResult.failure(Problem.DEADLINE_PASSED));
-    assertThat(database.queryValue("SELECT count(*) FROM durable.work")).isEqualTo("3");
+    assertThat(database.queryValue("SELECT count(*) FROM durable.work")).isEqualTo("2");
   }
 
   @Test
-  void batchAcrossScopes_takesOneRoundTripAfterFirstUse() throws SQLException {
+  void batchInADisabledScope_insertsNothing() throws SQLException {
+    run(database.runtime(), requests("first", 2));
+    database.execute(EnqueueFixture.DISABLE);
+
+    assertThat(run(database.runtime(), requests("second", 2)))
+        .containsOnly(OperationResult.failure(Problem.SCOPE_DISABLED));
+    assertThat(database.queryValue("SELECT count(*) FROM durable.work")).isEqualTo("2");
+  }
+
+  @Test
+  void batch_takesOneRoundTripAfterFirstUse() throws SQLException {
     CountingConnections connections = new CountingConnections(database.runtime());
-    run(connections, inTwentyScopes("first"));
+    run(connections, requests("first", 20));
     assertThat(connections.roundTrips()).isEqualTo(3);
-    run(connections, inTwentyScopes("second"));
+    run(connections, requests("second", 20));
     assertThat(connections.roundTrips()).isEqualTo(4);
   }
 
   @Test
-  void concurrentFirstUseOfManyScopes_doesNotDeadlock() {
-    Concurrently.run(16, i -> run(database.runtime(), inTwentyScopes("batch" + i)));
+  void concurrentFirstUseOfAScope_doesNotDeadlock() {
+    Concurrently.run(16, i -> run(database.runtime(), requests("batch" + i + "-", 20)));
 
     assertThat(database.queryValue("SELECT count(*) FROM durable.work")).isEqualTo("320");
-    assertThat(database.queryValue("SELECT count(*) FROM durable.scope")).isEqualTo("20");
-  }
-
-  @Test
-  void scopes_areLockedInKeyOrder() throws Exception {
-    List<NewWork> jobs = inTwentyScopes("key");
-    List<Long> keys = jobs.stream().map(NewWork::scopeKey).sorted().toList();
-    try (CallerSession holder = CallerSession.open(database)) {
-      holder.execute("SELECT pg_advisory_xact_lock(" + keys.get(10) + ")");
-      var batch = Background.start(() -> run(database.runtime(), jobs));
-      Waits.untilBlockedBy(database, holder.backend());
-
-      assertThat(keys)
-          .filteredOn(
-              key ->
-                  database.queryValue("SELECT pg_try_advisory_xact_lock(" + key + ")").equals("t"))
-          .isEqualTo(keys.subList(11, 20));
-      holder.commit();
-      assertThat(batch.result()).allMatch(OperationResult::isSuccess);
-    }
+    assertThat(database.queryValue("SELECT count(*) FROM durable.scope")).isEqualTo("1");
   }
 
   /**
@@ -183,24 +168,13 @@ class EnqueueSqlTest {
   }
 
   private List<NewWork> requests(String prefix, int count) {
-    return IntStream.range(0, count)
-        .mapToObj(n -> job("tenant-" + n % 4, SEND.request(prefix + n, "payload")))
-        .toList();
+    return encoder.encode(
+        "tenant-1",
+        IntStream.range(0, count).mapToObj(n -> SEND.request(prefix + n, "payload")).toList());
   }
 
-  private NewWork job(String scope, WorkRequest<?, ?> request) {
-    return encoder.encode(scope, List.of(request)).get(0);
-  }
-
-  /**
-   * Returns one job for each of twenty scopes. All jobs have the given key, whose hash also
-   * determines the order of the scopes.
-   */
-  private List<NewWork> inTwentyScopes(String key) {
-    return IntStream.range(0, 20)
-        .mapToObj(
-            n -> job("scope-" + Math.floorMod(n + key.hashCode(), 20), SEND.request(key, "x")))
-        .toList();
+  private List<NewWork> jobs(WorkRequest<?, ?>... requests) {
+    return encoder.encode("tenant-1", List.of(requests));
   }
 
   private List<OperationResult<Enqueued>> run(DataSource source, List<NewWork> jobs)
