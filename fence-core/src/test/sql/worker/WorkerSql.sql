@@ -100,10 +100,28 @@ set
 returning (durable.worker.drain_requested_at is not null) as drain_requested;
 
 -- WorkerSql.WAKE_OTHERS[0]
-select pg_catalog.pg_notify(
-  'durable_work',
-  cast(chosen.worker_id as varchar)
-)
+select pg_catalog.set_config('durable.is_worker', 'on', true);
+
+-- WorkerSql.WAKE_OTHERS[1]
+select case
+  when coalesce(
+    pg_catalog.current_setting('durable.is_worker', true),
+    ''
+  ) = 'on' then cast(
+    pg_catalog.pg_notify(
+      'durable_work',
+      cast(chosen.worker_id as varchar)
+    )
+    as varchar
+  )
+  when pg_catalog.pg_try_advisory_xact_lock(1363580797972728091) then cast(
+    pg_catalog.pg_notify(
+      'durable_work',
+      cast(chosen.worker_id as varchar)
+    )
+    as varchar
+  )
+end
 from
   (
     select

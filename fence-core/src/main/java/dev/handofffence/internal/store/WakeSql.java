@@ -21,7 +21,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jooq.Condition;
 import org.jooq.Field;
@@ -87,26 +86,13 @@ public final class WakeSql {
    * @param contracts the contract name of each job
    */
   public static Statement notifyOnePerElement(Field<String[]> contracts) {
-    return onePerElement(contracts, WakeSql::sendInTurn);
-  }
-
-  /**
-   * Like {@link #notifyOnePerElement}, but never omits a notification. It is for the worker's
-   * statements that do not begin with {@link #NEEDS_NO_TURN}.
-   */
-  public static Statement forwardOnePerElement(Field<String[]> contracts) {
-    return onePerElement(contracts, WakeSql::send);
-  }
-
-  private static Statement onePerElement(
-      Field<String[]> contracts, Function<Field<String>, Field<?>> send) {
     Table<?> jobs = unnest(contracts).as("job", WORK.CONTRACT_NAME.getName());
     Field<String> contract = column(jobs, WORK.CONTRACT_NAME);
     Field<Integer> jobCount = count().as("jobs");
     Table<?> jobCounts = select(contract, jobCount).from(jobs).groupBy(contract).asTable("counts");
     Table<?> chosen = idleWorkers(column(jobCounts, contract), column(jobCounts, jobCount));
     return Statement.of(
-        select(send.apply(column(chosen, WORKER.WORKER_ID).cast(SQLDataType.VARCHAR)))
+        select(sendInTurn(column(chosen, WORKER.WORKER_ID).cast(SQLDataType.VARCHAR)))
             .from(jobCounts, lateral(chosen)));
   }
 
@@ -129,13 +115,11 @@ public final class WakeSql {
   }
 
   private static Field<?> sendInTurn(Field<String> payload) {
-    Field<String> sent = send(payload).cast(SQLDataType.VARCHAR);
+    Field<String> sent =
+        SessionSettings.function("pg_notify", SQLDataType.OTHER, inline(CHANNEL), payload)
+            .cast(SQLDataType.VARCHAR);
     return when(SessionSettings.customSetting(IS_WORKER).eq(inline("on")), sent)
         .when(TAKES_TURN, sent);
-  }
-
-  private static Field<?> send(Field<String> payload) {
-    return SessionSettings.function("pg_notify", SQLDataType.OTHER, inline(CHANNEL), payload);
   }
 
   /** Waits for notifications on a dedicated connection, and returns their payloads. */

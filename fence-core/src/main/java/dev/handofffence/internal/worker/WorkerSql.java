@@ -92,7 +92,9 @@ final class WorkerSql {
    * Notifies one idle worker per contract. It runs when this worker becomes busy or stops, because
    * this worker may have received a notification that it can no longer act on.
    */
-  private static final Script WAKE_OTHERS = Script.of(WakeSql.forwardOnePerElement(CONTRACTS));
+  private static final Script WAKE_OTHERS =
+      Script.of(
+          Statement.of(select(WakeSql.NEEDS_NO_TURN)), WakeSql.notifyOnePerElement(CONTRACTS));
 
   private WorkerSql() {}
 
