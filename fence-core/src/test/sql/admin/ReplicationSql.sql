@@ -1,6 +1,3 @@
--- ReplicationSql.PENDING
-select durable.pending_failover() as pending_kind;
-
 -- ReplicationSql.PREAMBLE
 select
   (case

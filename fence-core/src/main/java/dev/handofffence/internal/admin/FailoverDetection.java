@@ -5,6 +5,7 @@ import static dev.handofffence.generated.Tables.SERVER;
 
 import dev.handofffence.Problem;
 import dev.handofffence.internal.command.Command;
+import dev.handofffence.internal.failover.FailoverSql;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
@@ -47,9 +48,7 @@ final class FailoverDetection {
           Problem.FAILOVER_DETECTED.fix());
     }
     String pending =
-        RoundTrip.query(connection, ReplicationSql.PENDING)
-            .single()
-            .get(ReplicationSql.PENDING_KIND);
+        RoundTrip.query(connection, FailoverSql.PENDING).single().get(FailoverSql.PENDING_KIND);
     if (pending != null) {
       findings.add(
           "No worker has connected since a failover or restore (" + pending + ").",

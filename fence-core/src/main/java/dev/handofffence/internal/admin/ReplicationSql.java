@@ -9,7 +9,6 @@ import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.update;
 
-import dev.handofffence.generated.Routines;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
@@ -53,12 +52,6 @@ final class ReplicationSql {
   static final Field<String> STANDBY_NAMES =
       SessionSettings.setting("synchronous_standby_names").as("standby_names");
 
-  /**
-   * If a failover has happened but has not been recorded yet, its kind, such as "promotion".
-   * Otherwise null.
-   */
-  static final Field<String> PENDING_KIND = Routines.pendingFailover().as("pending_kind");
-
   static final Statement SETTINGS =
       Statement.ofRows(
           select(
@@ -75,8 +68,6 @@ final class ReplicationSql {
               .from(FAILOVER)
               .where(FAILOVER.ACKNOWLEDGED_AT.isNull())
               .orderBy(FAILOVER.FAILOVER_ID));
-
-  static final Statement PENDING = Statement.ofRows(select(PENDING_KIND));
 
   private ReplicationSql() {}
 }

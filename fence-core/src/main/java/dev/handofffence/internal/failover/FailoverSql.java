@@ -35,7 +35,7 @@ import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
 /** Lists and acknowledges failovers. */
-final class FailoverSql {
+public final class FailoverSql {
   static final Param<Integer> ID = param("failover_id", SQLDataType.INTEGER);
 
   static final Statement LIST =
@@ -49,9 +49,9 @@ final class FailoverSql {
               .orderBy(FAILOVER_ANSWER.DISPLAY_NAME, FAILOVER_ANSWER.WORKER_ID));
 
   /** The kind of a failover that has not been recorded yet, or null if there is none. */
-  static final Field<String> PENDING_KIND = Routines.pendingFailover().as("kind");
+  public static final Field<String> PENDING_KIND = Routines.pendingFailover().as("kind");
 
-  static final Statement PENDING = Statement.ofRows(select(PENDING_KIND));
+  public static final Statement PENDING = Statement.ofRows(select(PENDING_KIND));
 
   /** Counts the ambiguous jobs in a batch of scopes, by the failover that made them ambiguous. */
   static final Statement COUNT_BY_FAILOVER =
