@@ -5,8 +5,7 @@ select
   durable.contract.version,
   durable.contract.payload_format,
   durable.contract.result_format,
-  durable.contract.lease_duration,
-  durable.contract.attempt_timeout
+  durable.contract.lease_duration
 from durable.contract
 where durable.contract.contract_key = any (
   cast(

@@ -14,5 +14,4 @@ public record ContractRow(
     String version,
     String payloadFormat,
     String resultFormat,
-    Duration leaseDuration,
-    Duration timeout) {}
+    Duration leaseDuration) {}

@@ -24,8 +24,7 @@ final class ContractSql {
                   CONTRACT.VERSION,
                   CONTRACT.PAYLOAD_FORMAT,
                   CONTRACT.RESULT_FORMAT,
-                  CONTRACT.LEASE_DURATION,
-                  CONTRACT.ATTEMPT_TIMEOUT)
+                  CONTRACT.LEASE_DURATION)
               .from(CONTRACT)
               .where(CONTRACT.CONTRACT_KEY.eq(any(KEYS))));
 

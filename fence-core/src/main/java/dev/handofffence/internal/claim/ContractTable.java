@@ -42,7 +42,6 @@ public final class ContractTable {
         row.get(CONTRACT.VERSION),
         row.get(CONTRACT.PAYLOAD_FORMAT),
         row.get(CONTRACT.RESULT_FORMAT),
-        row.get(CONTRACT.LEASE_DURATION),
-        row.get(CONTRACT.ATTEMPT_TIMEOUT));
+        row.get(CONTRACT.LEASE_DURATION));
   }
 }

@@ -33,7 +33,6 @@ final class RunningWork<P, R> implements WorkContext<P, R> {
     this.invocation = invocation;
     this.sending =
         new GuardedSend.Attempt(
-            id(),
             providerKey(),
             invocation,
             queue.transactions(),

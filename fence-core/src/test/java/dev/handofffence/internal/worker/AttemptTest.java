@@ -46,7 +46,7 @@ class AttemptTest {
   }
 
   private static Attempt attempt(Duration remainingLease) {
-    ContractRow contractRow = new ContractRow(1, "notes", "1", "text", "text", LEASE, LEASE);
+    ContractRow contractRow = new ContractRow(1, "notes", "1", "text", "text", LEASE);
     try (Store store = new Store()) {
       WorkExecutor<String, String> executor =
           Body.executor(
