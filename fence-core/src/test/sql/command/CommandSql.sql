@@ -24,7 +24,8 @@ select
   pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
   pg_catalog.set_config('jit', 'off', true);
 
--- CommandSql.CHECK_SERVER
+-- CommandSql.CHECK_SERVER[0]: CommandSql.REQUIRE_DURABLE_COMMIT
+-- CommandSql.CHECK_SERVER[1]
 select durable.check_server();
 
 -- CommandSql.COUNT_CHANGED

@@ -4,6 +4,7 @@ import static dev.handofffence.internal.query.OperatorSql.ROW_COUNT;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
+import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.jdbc.LockTimeouts;
 import dev.handofffence.internal.lifecycle.Cause;
 import dev.handofffence.internal.query.Listing;
@@ -11,8 +12,8 @@ import dev.handofffence.internal.query.OperatorContext;
 import dev.handofffence.internal.query.Search;
 import dev.handofffence.internal.query.SearchSql.Candidates;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
-import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.store.Place;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.operator.AuditInfo;
@@ -55,11 +56,12 @@ public final class BulkCommand {
     Command command = spec.toCommand(context.verifyStore(), context.withDefaults(audit));
     if (!context.dryRun()) {
       // The command would otherwise detect the failover itself, and refuse the jobs as changed.
-      Script begin = Script.of(CommandSql.REQUIRE_DURABLE_COMMIT);
       LockTimeouts.translate(
           () ->
-              context.update(
-                  "The command " + spec.kind(), begin, CommandSql.CHECK_SERVER, new Binds()));
+              AutocommitConnection.with(
+                  context.dataSource(),
+                  "The command " + spec.kind(),
+                  c -> RoundTrip.execute(c, CommandSql.CHECK_SERVER, new Binds())));
     }
     Search search = Search.of(context, spec.filter(), spec.candidates());
     boolean hasResult = spec.appliesToOneJob();

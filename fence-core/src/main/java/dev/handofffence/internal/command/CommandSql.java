@@ -101,11 +101,12 @@ public final class CommandSql {
               ServerSql.CHECK,
               StoreSql.setScope(SCOPE_KEY)));
 
-  /** Records a pending failover, which advances the revision of every job. */
-  static final Statement CHECK_SERVER = Statement.of(select(ServerSql.CHECK));
-
   public static final Statement REQUIRE_DURABLE_COMMIT =
       Statement.of(select(StoreSql.durableCommit()));
+
+  /** Records a pending failover, which advances the revision of every job. */
+  static final Script CHECK_SERVER =
+      Script.of(REQUIRE_DURABLE_COMMIT, Statement.of(select(ServerSql.CHECK)));
 
   /** Prevents the scope from being disabled concurrently. */
   public static final Script LOCK_SCOPE =

@@ -198,15 +198,4 @@ public record OperatorContext(
     verifyStore();
     return queryScopes(scopeKeys(WorkFilter.all()), query, new Binds()).stream();
   }
-
-  /**
-   * Runs {@code begin} and {@code update} as one transaction, in a single round trip.
-   *
-   * @param operation names the operation in error messages
-   */
-  public Results update(String operation, Script begin, Statement update, Binds binds) {
-    Script script = begin.then(Script.of(update));
-    return AutocommitConnection.with(
-        dataSource, operation, connection -> RoundTrip.execute(connection, script, binds));
-  }
 }
