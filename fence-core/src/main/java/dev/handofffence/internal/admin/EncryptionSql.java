@@ -104,21 +104,14 @@ final class EncryptionSql {
 
   /** The exclusive lock waits for the transactions that enqueue unencrypted jobs. */
   static final Script TURN_ON =
-      Script.of(
-          Statement.of(select(StoreSql.durableCommit())),
-          StoreSql.lockExclusively(inline(StoreSql.EPOCH_LOCK_KEY)),
+      StoreSql.change(
           Statement.of(
               update(STORE)
                   .set(STORE.DIGEST_KEY_ID, DIGEST_KEY_ID)
-                  .where(STORE.DIGEST_KEY_ID.eq(inline(new byte[0])))),
-          StoreSql.READ);
+                  .where(STORE.DIGEST_KEY_ID.eq(inline(new byte[0])))));
 
   static final Script REFUSE_PLAINTEXT =
-      Script.of(
-          Statement.of(select(StoreSql.durableCommit())),
-          StoreSql.lockExclusively(inline(StoreSql.EPOCH_LOCK_KEY)),
-          Statement.of(update(STORE).set(STORE.FULLY_ENCRYPTED, inline(true))),
-          StoreSql.READ);
+      StoreSql.change(Statement.of(update(STORE).set(STORE.FULLY_ENCRYPTED, inline(true))));
 
   /** Returns a row if row-level security applies to the current role. */
   static final Statement IS_RESTRICTED =

@@ -3,6 +3,7 @@ package dev.handofffence.internal.admin;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.generated.tables.records.StoreRecord;
+import dev.handofffence.internal.jdbc.LockTimeouts;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.BlockingBackends;
 import dev.handofffence.internal.sql.RoundTrip;
@@ -23,7 +24,6 @@ import javax.sql.DataSource;
  * commits first.
  */
 final class EpochRotation {
-  private static final String LOCK_NOT_AVAILABLE = "55P03";
 
   private EpochRotation() {}
 
@@ -54,7 +54,7 @@ final class EpochRotation {
     try {
       return RoundTrip.execute(connection, EpochSql.ROTATE, binds).of(StoreSql.READ);
     } catch (SQLException e) {
-      if (LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {
+      if (LockTimeouts.LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {
         throw new FenceException(
             Problem.STORE_BUSY,
             "Epoch rotation timed out waiting for the backends with pids "

@@ -28,18 +28,8 @@ final class EpochSql {
   static final Param<String> ACTOR = param("actor", SQLDataType.VARCHAR);
   static final Param<String> REASON = param("reason", SQLDataType.VARCHAR);
 
-  /**
-   * Acquires the epoch lock in exclusive mode, and activates the next epoch if the expected one is
-   * still active. The script then reads the single row of {@code durable.store}, so that the caller
-   * can see whether the rotation happened.
-   */
-  static final Script ROTATE =
-      Script.of(
-          Statement.of(select(StoreSql.durableCommit())),
-          StoreSql.lockExclusively(inline(StoreSql.EPOCH_LOCK_KEY)),
-          activate(),
-          recordFailover(),
-          StoreSql.READ);
+  /** Activates the next epoch if the expected one is still active. */
+  static final Script ROTATE = StoreSql.change(activate(), recordFailover());
 
   private EpochSql() {}
 

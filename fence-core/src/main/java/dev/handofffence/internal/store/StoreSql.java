@@ -14,6 +14,7 @@ import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.FunctionCall;
 import dev.handofffence.internal.sql.JooqCompat;
 import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
@@ -143,6 +144,16 @@ public final class StoreSql {
                 .set(LockExclusively.LOCK_KEY, key)
                 .set(LockExclusively.MAX_WAIT, Times.ofMicros(LOCK_TIMEOUT))
                 .build()));
+  }
+
+  /**
+   * Changes the store's row durably under the exclusive epoch lock, and then {@linkplain #READ
+   * reads} it, so that the caller can see whether the change happened.
+   */
+  public static Script change(Statement... changes) {
+    return Script.of(Statement.of(select(durableCommit())), lockExclusively(inline(EPOCH_LOCK_KEY)))
+        .then(Script.of(changes))
+        .then(Script.of(READ));
   }
 
   /**
