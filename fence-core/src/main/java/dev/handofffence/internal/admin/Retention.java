@@ -7,6 +7,7 @@ import dev.handofffence.WorkState;
 import dev.handofffence.generated.Tables;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
@@ -21,7 +22,6 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
@@ -200,10 +200,7 @@ final class Retention {
     }
 
     private Cursor removeJobs(Cursor cursor) throws SQLException {
-      String[] states =
-          policyAt(cursor).states().stream()
-              .map(state -> state.name().toLowerCase(Locale.ROOT))
-              .toArray(String[]::new);
+      String[] states = policyAt(cursor).states().stream().map(Enums::text).toArray(String[]::new);
       Row batch =
           call(
               RetentionSql.REMOVE_WORK,

@@ -17,6 +17,7 @@ import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.InsertSelect;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.sql.Times;
 import dev.handofffence.internal.store.StoreSql;
 import java.time.Duration;
 import java.util.List;
@@ -56,10 +57,7 @@ final class RouteSql {
 
   private static Statement store() {
     Field<ProviderSafety> safety = SAFETY.field().cast(ROUTE.PROVIDER_SAFETY);
-    Field<Duration> window =
-        field(
-            "({0} * interval '1 microsecond')",
-            ROUTE.IDEMPOTENCY_WINDOW.getDataType(), WINDOW.field());
+    Field<Duration> window = Times.ofMicros(WINDOW.field());
     Condition isSame =
         ROUTE
             .DESTINATION

@@ -5,6 +5,7 @@ import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
 import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.internal.jdbc.DataNodeSql;
+import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.SqlFailure;
@@ -15,7 +16,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
@@ -112,7 +112,7 @@ final class EnqueueCall {
     } else if (existingId != null && request.get(DiagnosisSql.STATE) == null) {
       reject(id, Problem.SCHEMA_INCONSISTENT);
     } else if (existingId != null && isDuplicate(request, Objects.requireNonNull(jobs.get(id)))) {
-      WorkState state = WorkState.valueOf(request.get(DiagnosisSql.STATE).toUpperCase(Locale.ROOT));
+      WorkState state = Enums.of(WorkState.class, request.get(DiagnosisSql.STATE));
       results.put(id, OperationResult.success(new Enqueued(existingId, true, state)));
     } else if (existingId != null) {
       reject(id, Problem.IDEMPOTENCY_CONFLICT);

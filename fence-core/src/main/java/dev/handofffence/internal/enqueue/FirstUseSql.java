@@ -12,6 +12,7 @@ import static org.jooq.impl.DSL.select;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.InsertSelect;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Script;
@@ -19,7 +20,6 @@ import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreSql;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jooq.Field;
@@ -44,9 +44,7 @@ final class FirstUseSql {
           value(CONTRACT.VERSION, job -> String.valueOf(job.contract().version())),
           value(CONTRACT.PAYLOAD_FORMAT, job -> job.contract().payloadCodec().format()),
           value(CONTRACT.RESULT_FORMAT, job -> job.contract().resultCodec().format()),
-          literal(
-              CONTRACT.PROVIDER_SAFETY,
-              job -> job.contract().providerSafety().name().toLowerCase(Locale.ROOT)),
+          literal(CONTRACT.PROVIDER_SAFETY, job -> Enums.text(job.contract().providerSafety())),
           value(CONTRACT.MAX_ATTEMPTS, job -> job.settings().retry().maxAttempts()),
           interval(CONTRACT.RETRY_INITIAL, job -> job.settings().retry().initialDelay()),
           interval(CONTRACT.RETRY_MAXIMUM, job -> job.settings().retry().maxDelay()),

@@ -11,12 +11,12 @@ import dev.handofffence.internal.log.ApplicationError;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.operator.ErrorSource;
 import java.util.List;
-import java.util.Locale;
 import java.util.UUID;
 import java.util.function.Function;
 import org.jooq.Field;
@@ -50,7 +50,7 @@ public final class ErrorSql {
           List.of(
               SCOPE_KEY,
               WORK_ID,
-              column(ATTEMPT_ERROR.SOURCE, entry -> entry.source.name().toLowerCase(Locale.ROOT)),
+              column(ATTEMPT_ERROR.SOURCE, entry -> Enums.text(entry.source)),
               column(ATTEMPT_ERROR.NUMBER, Entry::number),
               column(ATTEMPT_ERROR.SLOT, entry -> Math.min(entry.number, MAX_ROWS)),
               column(ATTEMPT_ERROR.EXCEPTION_CLASS, entry -> entry.error.exceptionClass()),
