@@ -49,7 +49,6 @@ FROM (VALUES
           ('runtime', 'dispatch', 'INSERT', NULL),
           ('runtime', 'dispatch', 'SELECT', NULL),
           ('runtime', 'dispatch', 'UPDATE', NULL),
-          ('runtime', 'epoch', 'SELECT', NULL),
           ('runtime', 'epoch_lock_key', 'EXECUTE', NULL),
           ('runtime', 'failover', 'SELECT', NULL),
           ('runtime', 'finished_work', 'SELECT', NULL),
