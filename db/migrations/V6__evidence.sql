@@ -125,7 +125,7 @@ $$
                     FROM (VALUES ('operator_command', $c$actor IN ('application', 'reconciler') AND kind IN ('cancel', 'reschedule', 'reconcile')$c$),
                                  ('work_event', $c$(actor IS NULL OR actor IN ('application', 'reconciler', 'settlement', 'store', 'worker', 'workers'))
                                      AND event NOT IN ('acknowledge', 'correct', 'disable_scope', 'no_data_loss',
-                                                       'release', 'resolve', 'retry', 'retry_call')$c$),
+                                                       'resolve', 'retry', 'retry_call')$c$),
                                  ('outcome', $c$source <> 'operator'$c$),
                                  ('unmatched_outcome', $c$source <> 'operator' AND actor IS NULL AND acknowledged_at IS NULL$c$)) AS r (table_name, is_own)
             LOOP

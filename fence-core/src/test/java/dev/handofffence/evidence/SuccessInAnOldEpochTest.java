@@ -15,10 +15,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * The job of an earlier epoch cannot be released in a disabled scope, but must still be able to
- * finish.
- */
+/** A success that arrives after an epoch rotation finishes its job, even in a disabled scope. */
 class SuccessInAnOldEpochTest {
 
   private static final AuditInfo AUDIT = AuditInfo.reason("test");

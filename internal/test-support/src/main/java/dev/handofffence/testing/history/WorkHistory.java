@@ -429,18 +429,18 @@ record WorkHistory(UUID id, List<Fact> facts) {
    * the wait for the next attempt count.
    */
   boolean isMadeReadyBetween(Instant from, Instant until) {
-    return events("retry", "reschedule", "release", "resolve", "reconcile")
+    return events("retry", "reschedule", "resolve", "reconcile")
         .anyMatch(event -> event.resultedIn("ready") && event.isBetween(from, until));
   }
 
   /**
    * Returns whether a command finished the job as succeeded at or after the given time. The
    * commands {@code resolve}, {@code reconcile} and {@code complete} report the success themselves.
-   * The commands {@code release} and {@code cancel} can also make a job succeed, if the store
-   * already has evidence that its effect happened.
+   * The command {@code cancel} can also make a job succeed, if the store already has evidence that
+   * its effect happened.
    */
   boolean hasSucceededByCommandSince(Instant time) {
-    return events("resolve", "reconcile", "complete", "release", "cancel")
+    return events("resolve", "reconcile", "complete", "cancel")
         .anyMatch(event -> event.resultedIn("succeeded") && event.isBetween(time, Instant.MAX));
   }
 
