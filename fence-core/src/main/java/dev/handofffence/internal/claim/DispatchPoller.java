@@ -187,7 +187,7 @@ public final class DispatchPoller {
         row.get(PollSql.CONTRACT_KEY), row.get(PollSql.SCOPE_KEY), row.get(PollSql.RANK));
   }
 
-  /** Finds up to {@code limit} things for {@link Reviews} to do in the current epoch. */
+  /** Finds up to {@code limit} things for {@link Reviews} to do. */
   public Overdue overdue(Connection dispatcher, int limit) throws SQLException {
     Binds binds = StoreSql.bind(new Binds(), store).set(PollSql.LIMIT, limit);
     Results results = new RoundTrip().add(OVERDUE, binds).executePrepared(dispatcher);

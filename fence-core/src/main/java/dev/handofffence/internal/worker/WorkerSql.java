@@ -73,8 +73,7 @@ final class WorkerSql {
       Script.of(Statement.of(select(StoreSql.EPOCH_LOCK, StoreSql.asyncCommit())), StoreSql.READ);
 
   /**
-   * Detects a failover and marks jobs as ambiguous if the record of their attempts may have been
-   * lost. The statement timeout is disabled, because there may be many such jobs.
+   * Records a new failover. The statement timeout is disabled, because that can wait for a lock.
    */
   private static final Script CHECK_SERVER =
       Script.of(
@@ -143,7 +142,7 @@ final class WorkerSql {
     return RoundTrip.execute(connection, WAKE_OTHERS, binds(config));
   }
 
-  /** Detects a failover and marks the affected jobs as ambiguous. Requires autocommit mode. */
+  /** Records a new failover. Requires autocommit mode. */
   static Results checkServer(Connection connection, ServerMonitor server) throws SQLException {
     Results results = beginServerCheck().send(connection, null);
     server.observe(connection, results);
