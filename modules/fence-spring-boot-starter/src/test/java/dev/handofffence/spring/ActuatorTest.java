@@ -169,7 +169,7 @@ class ActuatorTest {
     assertThat(seenSamples.stream().map(ActuatorTest::meter).distinct())
         .containsExactlyInAnyOrderElementsOf(METERS);
     assertThat(seenSamples.stream().flatMap(ActuatorTest::labels))
-        .containsOnly("contract", "code", "effect", "outcome", "le");
+        .containsOnly("contract", "code", "effect", "outcome", "sends", "le");
   }
 
   /** Returns the name of a sample's meter, without the labels and the histogram suffix. */

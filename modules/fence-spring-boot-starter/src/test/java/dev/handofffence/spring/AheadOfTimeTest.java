@@ -31,6 +31,7 @@ class AheadOfTimeTest {
       Map.of(
           "fence.retention.work-ttl", "30d",
           "fence.console.path", "/admin/fence",
+          "fence.stripe.account", "acct_1",
           "fence.stripe.api-key", "sk_test_1",
           "fence.stripe.webhook-secret", "whsec_aB3dE6gH9jK2mN5pQ8sT1vW4yZ7cF0iL");
 
@@ -87,7 +88,7 @@ class AheadOfTimeTest {
       Map<String, Object> atBuildTime, Map<String, Object> atRunTime) {
     TestDatabase database = TestDatabase.create();
     database.deployStore();
-    SpringApplication application = new SpringApplication(Application.class, Ping.class);
+    SpringApplication application = new SpringApplication(Application.class, StripeJob.class);
     application.addInitializers(
         context -> {
           var sources = context.getEnvironment().getPropertySources();

@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -174,7 +175,7 @@ class JpaCallbacksTest {
     assertThat(database.queryForList("select id from invoice where not paid")).isEmpty();
   }
 
-  private static Integer countCredited(String name) {
+  private static @Nullable Integer countCredited(String name) {
     return database.queryForObject(
         "select count(*) from invoice where credited and starts_with(id, ?)", int.class, name);
   }

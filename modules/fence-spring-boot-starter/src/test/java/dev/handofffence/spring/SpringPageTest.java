@@ -125,6 +125,7 @@ class SpringPageTest {
                     new DefaultResourceLoader(loader),
                     TokenApplication.class,
                     Ping.class,
+                    StripeJob.class,
                     loader.loadClass("ConsoleSecurity"))
                 .run(
                     TestDatabase.create()
@@ -134,6 +135,8 @@ class SpringPageTest {
                             "--spring.flyway.enabled=false",
                             "--fence.schema.mode=deploy",
                             "--fence.worker.enabled=false",
+                            "--fence.stripe.account=acct_1",
+                            "--fence.stripe.api-key=sk_test_1",
                             "--fence.stripe.webhook-secret=whsec_aB3dE6gH9jK2mN5pQ8sT1vW4yZ7cF0iL",
                             "--fence.console.path=/admin/fence",
                             "--fence.console.roles.operate=PAYMENTS"))) {
