@@ -132,6 +132,7 @@ class SpringPageTest {
                         .settings(
                             "--server.port=0",
                             "--server.forward-headers-strategy=framework",
+                            "--server.request.header.forwarded.use-prefix=true",
                             "--spring.flyway.enabled=false",
                             "--fence.schema.mode=deploy",
                             "--fence.worker.enabled=false",
