@@ -82,7 +82,11 @@ record Charge(Shop shop, Deployment deployment, Endpoint endpoint, StalledWorker
 
   private boolean isAuthorized(Order order) {
     failSometimes(order, "handoff callbacks");
-    return !order.isDenied;
+    if (order.isDenied) {
+      return false;
+    }
+    order.wasAuthorized = true;
+    return true;
   }
 
   private WorkExit<String> send(Order order, UUID key, boolean wasCanceled) throws IOException {

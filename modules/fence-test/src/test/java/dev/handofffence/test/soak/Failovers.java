@@ -6,6 +6,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.test.soak.Operation.Status;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -95,6 +96,7 @@ final class Failovers {
   void crash() {
     shop.journal.log("the server crashes");
     shop.journal.count("server crashes");
+    exposeOrders();
     shop.stalledWorkers.forEach(StalledWorker::disconnect);
     shop.database.crashAndRestart();
   }
@@ -104,6 +106,7 @@ final class Failovers {
     boolean mayHaveLostData = shop.random.nextBoolean();
     shop.journal.log("the epoch is rotated" + (mayHaveLostData ? " as after a restore" : ""));
     shop.journal.count("epoch rotations");
+    exposeOrders();
     shop.store().rotateEpoch("operator", "soak");
     shop.restart();
     shop.oracle.forgetJobs();
@@ -126,6 +129,7 @@ final class Failovers {
   void promote(String kind) {
     shop.journal.log("failover, " + kind);
     shop.journal.count("failovers, " + kind);
+    exposeOrders();
     shop.stalledWorkers.forEach(StalledWorker::disconnect);
     shop.database.failOver();
     isReplicationStopped = false;
@@ -177,6 +181,17 @@ final class Failovers {
       }
     }
     shop.enqueue(order);
+  }
+
+  private void exposeOrders() {
+    shop.orders().forEach(order -> order.mayHaveLostCommits = true);
+  }
+
+  /** Whether any failover is unacknowledged, or so recent that new jobs can start as ambiguous. */
+  boolean hasReplayPeriod() {
+    Instant recently = shop.now().minus(Duration.ofHours(2));
+    return shop.operator().failovers().list().stream()
+        .anyMatch(each -> each.acknowledgedAt().isEmpty() || each.detectedAt().isAfter(recently));
   }
 
   FailoverView latest() {

@@ -1,6 +1,7 @@
 package dev.handofffence.test.soak;
 
 import dev.handofffence.Effect;
+import dev.handofffence.ProviderSafety;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkView;
@@ -78,6 +79,15 @@ final class Oracle {
       shop.journal.observe(order, describe(job));
     }
     checkEffect(order, job.effect(), "a list");
+    // An IDEMPOTENT job may omit the handoff, so it can be ambiguous without one.
+    require(
+        !job.ambiguous()
+            || order.wasAuthorized
+            || order.mayHaveLostCommits
+            || order.deployment.endpoints.stream()
+                .anyMatch(each -> each.safety() == ProviderSafety.IDEMPOTENT),
+        order,
+        "ambiguous although nothing was handed off");
     Set<String> successes = order.told().map(Told::successes).orElse(Set.of());
     if (order.records.with(Status.PAID).stream().anyMatch(it -> successes.contains(it.reference))) {
       require(

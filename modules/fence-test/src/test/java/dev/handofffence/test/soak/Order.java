@@ -43,6 +43,12 @@ final class Order {
   /** Whether the handoff callback currently denies the charge. */
   volatile boolean isDenied;
 
+  /** Whether a handoff callback has ever allowed the charge. */
+  volatile boolean wasAuthorized;
+
+  /** False while no crash, failover or replay period can have affected the order's job. */
+  volatile boolean mayHaveLostCommits = true;
+
   /** Empty while the store has no job for the order. */
   private Optional<Told> told = Optional.empty();
 

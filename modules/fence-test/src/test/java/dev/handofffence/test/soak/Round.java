@@ -135,8 +135,10 @@ final class Round {
   }
 
   private void placeOrders(int count) {
+    boolean mayBeReplayed = shop.failovers.hasReplayPeriod();
     for (int i = 0; i < count; i++) {
       Order order = shop.createOrder(Shop.pick(shop.deployments, shop.random));
+      order.mayHaveLostCommits = mayBeReplayed;
       if (chance(4)) {
         order.orderingKey = Optional.of("customer-" + shop.random.nextInt(size / 20));
       }
