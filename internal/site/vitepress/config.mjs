@@ -69,7 +69,8 @@ export default defineConfig({
     attrs: { disable: true },
     config: extendMarkdown,
   },
-  vue: { template: { transformAssetUrls: { img: ['src'], source: ['src', 'srcset'] } } },
+  // Vue would otherwise drop a line break between two inline elements.
+  vue: { template: { compilerOptions: { whitespace: 'preserve' }, transformAssetUrls: { img: ['src'], source: ['src', 'srcset'] } } },
   themeConfig: {
     nav: [
       { text: 'Documentation', link: '/docs/' },

@@ -1,6 +1,7 @@
 package dev.handofffence.cli;
 
 import dev.handofffence.Effect;
+import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.PermitView;
@@ -142,10 +143,14 @@ final class Output {
           RECONCILIATION_REQUIRED,
           MANUAL_RESOLUTION,
           AWAITING_OUTCOME,
-          SCOPE_DISABLED ->
-          work.effect() == Effect.NO
-              ? "the effect did not happen; cancel the job or run: " + retry(work)
-              : resolve(work);
+          SCOPE_DISABLED -> {
+        if (work.effect() == Effect.NO) {
+          yield "the effect did not happen; cancel the job or run: " + retry(work);
+        }
+        yield work.providerSafety() == ProviderSafety.MANUAL_RESOLUTION
+            ? resolve(work)
+            : "wait for the reconciler, if there is one; otherwise " + resolve(work);
+      }
       case AWAITING_SENDER ->
           "wait for worker "
               + work.awaitedWorker().orElse("")
