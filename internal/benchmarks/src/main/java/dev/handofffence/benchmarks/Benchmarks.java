@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
-/** Runs the benchmarks. The options are described in docs/performance.md. */
+/** Runs the benchmarks. The options are described in docs/benchmarks.md. */
 public final class Benchmarks {
 
   static final String URL_VARIABLE = "FENCE_BENCH_JDBC_URL";
