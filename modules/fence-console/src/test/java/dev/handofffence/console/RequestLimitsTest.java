@@ -30,6 +30,13 @@ class RequestLimitsTest {
     assertThat(console.post("anna", "/diagnostics", Map.of()).statusCode()).isEqualTo(403);
   }
 
+  /** Another user's form is refused with 403 too, so the status does not show the cause. */
+  @Test
+  void diagnostics_areRefusedToAViewerForLackOfPermission() {
+    assertThat(console.post("vera", "/diagnostics", diagnosticsForm()).body())
+        .contains("You have read-only access.");
+  }
+
   @Test
   void diagnostics_runOneAtATime() throws SQLException {
     Map<String, String> form = diagnosticsForm();
