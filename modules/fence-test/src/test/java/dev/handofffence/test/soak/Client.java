@@ -4,6 +4,8 @@ import dev.handofffence.SendCheck;
 import dev.handofffence.test.soak.Operation.Request;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
 
@@ -14,6 +16,8 @@ import java.util.function.BooleanSupplier;
  *     it gets no response, and reports only the fate of the last one.
  */
 record Client(Shop shop, int maxRequests) {
+
+  private static final Duration SEND_TIME_LIMIT = Duration.ofSeconds(10);
 
   /** Returns the client with which an order is sent. */
   static Client of(Shop shop, Order order) {
@@ -28,6 +32,7 @@ record Client(Shop shop, int maxRequests) {
    */
   Operation send(Order order, Endpoint endpoint, UUID providerKey, BooleanSupplier beforeWrite)
       throws IOException {
+    Instant start = shop.now();
     for (int number = 1; ; number++) {
       SendCheck check = SendCheck.current();
       check.begin();
@@ -39,7 +44,10 @@ record Client(Shop shop, int maxRequests) {
         }
         return shop.bank.charge(order, request);
       } catch (SocketTimeoutException e) {
-        if (number == maxRequests) {
+        // The send check reads the JVM's clocks, so it cannot see that a stall has exceeded its
+        // limit.
+        boolean isTooLate = shop.now().isAfter(start.plus(SEND_TIME_LIMIT));
+        if (number == maxRequests || isTooLate) {
           throw e;
         }
         shop.journal.log(order, "the client repeats the request");
