@@ -119,8 +119,8 @@ class CitusDeploymentIT {
     shop.deploy();
     String functions = "pg_proc WHERE pronamespace = 'durable'::regnamespace";
     int expected = shop.count(functions);
-    // Citus refuses the tables of a scope's rows, because of their row-level security policies.
-    List<String> tables = List.of("provider", "provider_contract", "contract", "clock_advance");
+    // Citus refuses the tables that have triggers or row-level security policies.
+    List<String> tables = List.of("provider", "provider_contract", "clock_advance");
     tables.forEach(t -> shop.admin.execute("SELECT create_reference_table('durable." + t + "')"));
     assertThat(diagnosis()).contains("undistribute_table()", "Deploy again");
 
