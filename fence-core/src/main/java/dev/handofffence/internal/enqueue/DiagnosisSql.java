@@ -39,7 +39,7 @@ final class DiagnosisSql {
   private static final Table<?> EXISTING =
       LookupSql.byKey(
               select(WORK.WORK_ID, WORK.FINGERPRINT, WORK.FINAL_STATE),
-              RequestTable.SCOPE_KEY,
+              InsertJobsSql.SCOPE_KEY,
               RequestTable.CONTRACT_NAME.field(),
               RequestTable.IDEMPOTENCY_KEY.field())
           .forKeyShare()
@@ -53,7 +53,7 @@ final class DiagnosisSql {
 
   /** Whether the request's scope name has the same hash as the name of another scope. */
   static final Field<Boolean> SCOPE_COLLIDES =
-      testScope(SCOPE.SCOPE_ID.ne(RequestTable.SCOPE_ID)).as("scope_collides");
+      testScope(SCOPE.SCOPE_ID.ne(InsertJobsSql.SCOPE_ID)).as("scope_collides");
 
   static final Field<UUID> EXISTING_ID = column(EXISTING, WORK.WORK_ID).as("existing_id");
 
@@ -94,7 +94,7 @@ final class DiagnosisSql {
 
   private static Condition isExisting(Table<?> table) {
     return sameColumn(table, WORK.SCOPE_KEY)
-        .eq(RequestTable.SCOPE_KEY)
+        .eq(InsertJobsSql.SCOPE_KEY)
         .and(sameColumn(table, WORK.WORK_ID).eq(column(EXISTING, WORK.WORK_ID)));
   }
 
@@ -103,6 +103,6 @@ final class DiagnosisSql {
    */
   private static Field<Boolean> testScope(Condition condition) {
     return field(
-        select(field(condition)).from(SCOPE).where(SCOPE.SCOPE_KEY.eq(RequestTable.SCOPE_KEY)));
+        select(field(condition)).from(SCOPE).where(SCOPE.SCOPE_KEY.eq(InsertJobsSql.SCOPE_KEY)));
   }
 }

@@ -3,7 +3,6 @@ package dev.handofffence.internal.enqueue;
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.WORK;
-import static org.jooq.impl.DSL.param;
 
 import dev.handofffence.WorkRequest;
 import dev.handofffence.internal.sql.ArrayColumn;
@@ -19,7 +18,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jooq.DataType;
 import org.jooq.Field;
-import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
 
@@ -30,10 +28,6 @@ final class RequestTable {
   private static final int MAX_PRIORITY = 9;
 
   static final int DEFAULT_RANK = MAX_PRIORITY - WorkRequest.DEFAULT_PRIORITY;
-
-  // All requests of a batch have the same scope.
-  static final Param<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
-  static final Param<String> SCOPE_ID = param("scope_id", SQLDataType.CLOB);
 
   static final ArrayColumn<NewWork, UUID> WORK_ID = column(WORK.WORK_ID, NewWork::id);
   static final ArrayColumn<NewWork, UUID> PROVIDER_KEY =
