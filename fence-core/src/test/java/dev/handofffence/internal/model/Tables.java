@@ -124,6 +124,9 @@ final class Tables {
   /** The job has had a loss, even one that was ruled out. */
   boolean hadLoss;
 
+  /** Whether the job was retried after it had finished without ever being claimed. */
+  boolean wasReopened;
+
   /** The number of claims that preceded the last loss. */
   int claimsBeforeLoss;
 
@@ -219,6 +222,7 @@ final class Tables {
     copy.failoverLoss = failoverLoss;
     copy.restoreLoss = restoreLoss;
     copy.hadLoss = hadLoss;
+    copy.wasReopened = wasReopened;
     copy.needsReview = needsReview;
     copy.resolvedAsApplied = resolvedAsApplied;
     copy.ruledOutByOperator = ruledOutByOperator;
@@ -265,6 +269,7 @@ final class Tables {
     failoverLoss = bits.flag(failoverLoss);
     restoreLoss = bits.flag(restoreLoss);
     hadLoss = bits.flag(hadLoss);
+    wasReopened = bits.flag(wasReopened && generation == 0);
     needsReview = bits.flag(needsReview);
     resolvedAsApplied = bits.flag(resolvedAsApplied);
     ruledOutByOperator = bits.flag(ruledOutByOperator);
@@ -413,6 +418,7 @@ final class Tables {
         + unreportedGeneration
         + restoreLoss
         + hadLoss
+        + (wasReopened && generation == 0)
         + claimsBeforeLoss
         + webhook
         + reversed

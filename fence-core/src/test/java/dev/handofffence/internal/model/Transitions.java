@@ -371,7 +371,7 @@ final class Transitions {
     boolean wasRunnable =
         tables.isFinished()
             ? has(Rule.FAILOVER_MARKS_FINISHED_JOBS)
-            : (!tables.isScheduled() || tables.generation > 0)
+            : (!tables.isScheduled() || tables.generation > 0 || tables.wasReopened)
                 && !tables.scopeDisabled
                 && has(Rule.FAILOVER_MARKS_DUE_JOBS);
     return wasRunnable && !hasSuccess(tables);
@@ -503,6 +503,7 @@ final class Transitions {
       tables.work = Work.ENQUEUED;
       tables.dispatch = SUSPENDED;
       tables.attempt = tables.lastAttempt;
+      tables.wasReopened = tables.generation == 0;
       tables.generation = has(Rule.RETRY_KEEPS_GENERATION) ? tables.generation : 0;
     }
     tables.cancelRequested = false;
