@@ -21,6 +21,7 @@ class PlantedFaultTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("scale")
   void fault_isDetected(Fault fault, @TempDir Path directory) throws IOException {
     Path mutatedClasses = MutationCompiler.compile(fault.mutations(), directory);
     String server = PostgresServer.shared().superuserUrl();

@@ -98,8 +98,20 @@ class StatementPlansTest {
   StatementPlansTest() throws Exception {}
 
   @ParameterizedTest
-  @EnumSource
+  @EnumSource(names = {"MISSING", "OF_MANY_SMALL_SCOPES"})
   void everyStatement_readsFewBuffersInALargeScope(Statistics statistics) throws Exception {
+    checkPlans(statistics);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"OF_ANOTHER_SCOPE", "OF_THE_SMALL_SCOPE"})
+  @Tag("scale")
+  void everyStatement_readsFewBuffersWithStatisticsOfOneScope(Statistics statistics)
+      throws Exception {
+    checkPlans(statistics);
+  }
+
+  private void checkPlans(Statistics statistics) throws Exception {
     forEachTable("ALTER TABLE %s SET (autovacuum_enabled = off)");
     try (PlanRecorder recorder = new PlanRecorder(names)) {
       // Test both custom and generic plans, because PostgreSQL may switch to a generic plan after
