@@ -21,10 +21,10 @@ final class Consumers {
 
   /**
    * The tests to delete from each copy of the {@code consumer-it} sample application, because they
-   * need the project's {@code docs} directory.
+   * need the project's {@code docs} or {@code db} directory.
    */
-  private static final List<String> TUTORIAL_TESTS =
-      List.of("GettingStartedPage", "GettingStartedRail", "GettingStartedTest");
+  private static final List<String> REPOSITORY_TESTS =
+      List.of("GettingStartedPage", "GettingStartedRail", "GettingStartedTest", "LiquibaseTest");
 
   private final RailRun run;
   private final Image image;
@@ -61,7 +61,7 @@ final class Consumers {
     Path project = run.path(name.replaceAll("\\W+", "-"));
     Folders.copy(application.resolve("src"), project.resolve("src"));
     Folders.copy(templates.resolve("application"), project);
-    for (String test : TUTORIAL_TESTS) {
+    for (String test : REPOSITORY_TESTS) {
       Files.delete(project.resolve(TEST_DIRECTORY + test + ".java"));
     }
     if (!modular) {
