@@ -6,7 +6,7 @@ import static dev.handofffence.generated.Tables.WORK_HISTORY;
 import static dev.handofffence.internal.query.OperatorSql.ROW_LIMIT;
 import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
 import static dev.handofffence.internal.query.OperatorSql.WORK_ID;
-import static dev.handofffence.internal.sql.Columns.sameColumn;
+import static dev.handofffence.internal.query.OperatorSql.isJob;
 import static dev.handofffence.internal.sql.Conditions.isNotTrue;
 import static dev.handofffence.internal.sql.Conditions.isTrue;
 import static org.jooq.impl.DSL.condition;
@@ -42,7 +42,7 @@ final class CopyComparisonSql {
       field(
               select(max(WORK_HISTORY.RECORDED_AT))
                   .from(WORK_HISTORY)
-                  .where(isHistoryOf(WORK.WORK_ID))
+                  .where(isJob(WORK_HISTORY, SCOPE_KEY, WORK.WORK_ID))
                   .and(WORK_HISTORY.STEP.le(inline(3))))
           .as("changed_at");
 
@@ -81,7 +81,7 @@ final class CopyComparisonSql {
         field(
                 selectOne()
                     .from(WORK_HISTORY)
-                    .where(isHistoryOf(JOB_ID.field()))
+                    .where(isGivenJob(WORK_HISTORY))
                     .and(isTrue(WORK_HISTORY.RECORDED_AT.eq(JOB_CHANGED_AT.field())))
                     .limit(inline(1)))
             .isNull();
@@ -96,12 +96,6 @@ final class CopyComparisonSql {
   }
 
   private static Condition isGivenJob(Table<?> table) {
-    return sameColumn(table, WORK.SCOPE_KEY)
-        .eq(SCOPE_KEY)
-        .and(sameColumn(table, WORK.WORK_ID).eq(JOB_ID.field()));
-  }
-
-  private static Condition isHistoryOf(Field<UUID> job) {
-    return WORK_HISTORY.SCOPE_KEY.eq(SCOPE_KEY).and(WORK_HISTORY.WORK_ID.eq(job));
+    return isJob(table, SCOPE_KEY, JOB_ID.field());
   }
 }

@@ -8,6 +8,7 @@ import static dev.handofffence.generated.Tables.SCHEDULE;
 import static dev.handofffence.generated.Tables.STORE;
 import static dev.handofffence.generated.Tables.UNMATCHED_OUTCOME;
 import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.internal.query.OperatorSql.isSameJob;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.sameColumn;
 import static org.jooq.impl.DSL.coalesce;
@@ -181,11 +182,7 @@ final class EncryptionSql {
   }
 
   private static <T> Field<T> ofJob(Table<?> table, Field<T> column) {
-    return field(
-        select(column)
-            .from(WORK)
-            .where(WORK.SCOPE_KEY.eq(sameColumn(table, WORK.SCOPE_KEY)))
-            .and(WORK.WORK_ID.eq(sameColumn(table, WORK.WORK_ID))));
+    return field(select(column).from(WORK).where(isSameJob(WORK, table)));
   }
 
   /** Returns a row's stored value. A label that is not encrypted has it in another column. */

@@ -166,8 +166,7 @@ public final class CommandSql {
     Table<?> job =
         select(WORK_STATE.WORK_ID, LABEL)
             .from(WORK_STATE)
-            .where(WORK_STATE.SCOPE_KEY.eq(SCOPE_KEY))
-            .and(WORK_STATE.WORK_ID.eq(WORK_IDS.field()))
+            .where(OperatorSql.isJob(WORK_STATE, SCOPE_KEY, WORK_IDS.field()))
             .limit(inline(1))
             .asTable("job");
     return Statement.ofRows(select(job.fields()).from(TARGETS.table(), lateral(job)));

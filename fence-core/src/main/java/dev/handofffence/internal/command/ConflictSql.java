@@ -6,6 +6,7 @@ import static dev.handofffence.generated.Tables.OPEN_CONFLICT;
 import static dev.handofffence.generated.Tables.OUTCOME;
 import static dev.handofffence.internal.query.OperatorSql.NOW;
 import static dev.handofffence.internal.query.OperatorSql.isBoundJob;
+import static dev.handofffence.internal.query.OperatorSql.isJob;
 import static dev.handofffence.internal.sql.Columns.column;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.deleteFrom;
@@ -92,8 +93,7 @@ public final class ConflictSql {
     Table<?> outcome =
         select(OUTCOME.RECORDED_AT, OUTCOME.SOURCE, OUTCOME.REFERENCE, OUTCOME.RESULT)
             .from(OUTCOME)
-            .where(OUTCOME.SCOPE_KEY.eq(scopeKey))
-            .and(OUTCOME.WORK_ID.eq(workId))
+            .where(isJob(OUTCOME, scopeKey, workId))
             .and(OUTCOME.ENTRY.eq(entry))
             .offset(inline(0)) // prevents flattening into a join
             .asTable("reported");

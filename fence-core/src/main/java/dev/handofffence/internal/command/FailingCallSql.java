@@ -6,6 +6,7 @@ import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.FAILING_CALL;
 import static dev.handofffence.internal.query.OperatorSql.NOW;
 import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
+import static dev.handofffence.internal.query.OperatorSql.isJob;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
 import static org.jooq.impl.DSL.inline;
@@ -58,8 +59,7 @@ public final class FailingCallSql {
         select(FAILING_CALL.SOURCE, FAILING_CALL.CALLS, NEXT_CALL_AT, FAILING_CALL.EXCEPTION_CLASS)
             .select(CONTRACT_NAME)
             .from(FAILING_CALL)
-            .where(FAILING_CALL.SCOPE_KEY.eq(SCOPE_KEY))
-            .and(FAILING_CALL.WORK_ID.eq(CommandSql.WORK_IDS.field()))
+            .where(isJob(FAILING_CALL, SCOPE_KEY, CommandSql.WORK_IDS.field()))
             .limit(inline(1))
             .asTable("failing");
     return Statement.ofRows(

@@ -9,6 +9,7 @@ import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.WORKER;
 import static dev.handofffence.internal.query.OperatorSql.NOW;
 import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
+import static dev.handofffence.internal.query.OperatorSql.isSameJob;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
 import static dev.handofffence.internal.sql.Conditions.isTrue;
@@ -121,8 +122,7 @@ public final class SendersSql {
     Table<?> attempt =
         select(PERMIT.LEASE_OWNER, PERMIT.SETTLED_AT)
             .from(PERMIT)
-            .where(PERMIT.SCOPE_KEY.eq(DISPATCH.SCOPE_KEY))
-            .and(PERMIT.WORK_ID.eq(DISPATCH.WORK_ID))
+            .where(isSameJob(PERMIT, DISPATCH))
             .and(PERMIT.REPORT.eq(inline(FactKind.unanswered)))
             .offset(inline(0)) // forces one index lookup per job
             .asTable("attempt");

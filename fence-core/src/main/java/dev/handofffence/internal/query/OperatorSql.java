@@ -99,11 +99,12 @@ public final class OperatorSql {
   }
 
   /** Joins two tables on their {@code scope_key} and {@code work_id} columns. */
-  static Condition isSameJob(Table<?> table, Table<?> other) {
+  public static Condition isSameJob(Table<?> table, Table<?> other) {
     return isJob(table, sameColumn(other, WORK.SCOPE_KEY), sameColumn(other, WORK.WORK_ID));
   }
 
-  static Condition isJob(Table<?> table, Field<Long> scopeKey, Field<UUID> workId) {
+  /** Matches the rows of a job, in any table with {@code scope_key} and {@code work_id}. */
+  public static Condition isJob(Table<?> table, Field<Long> scopeKey, Field<UUID> workId) {
     return sameColumn(table, WORK.SCOPE_KEY)
         .eq(scopeKey)
         .and(sameColumn(table, WORK.WORK_ID).eq(workId));

@@ -2,8 +2,7 @@ package dev.handofffence.internal.reconcile;
 
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.WORKER;
-import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
-import static dev.handofffence.internal.query.OperatorSql.WORK_ID;
+import static dev.handofffence.internal.query.OperatorSql.isBoundJob;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
 import static dev.handofffence.internal.sql.Conditions.isTrue;
@@ -42,8 +41,7 @@ final class LiveWorkersSql {
     Table<?> senders =
         select(PERMIT.LEASE_OWNER)
             .from(PERMIT)
-            .where(PERMIT.SCOPE_KEY.eq(SCOPE_KEY))
-            .and(PERMIT.WORK_ID.eq(WORK_ID))
+            .where(isBoundJob(PERMIT))
             .and(PERMIT.REPORT.eq(inline(FactKind.unanswered)))
             .union(
                 select(WORKER.WORKER_ID)

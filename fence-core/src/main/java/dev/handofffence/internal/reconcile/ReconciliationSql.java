@@ -250,8 +250,7 @@ final class ReconciliationSql {
             .from(locked, CONTRACT, WORK, SCOPE)
             .where(isBoundJob(DISPATCH))
             .and(CONTRACT.CONTRACT_KEY.eq(column(locked, DISPATCH.CONTRACT_KEY)))
-            .and(WORK.SCOPE_KEY.eq(SCOPE_KEY))
-            .and(WORK.WORK_ID.eq(WORK_ID))
+            .and(isBoundJob(WORK))
             .and(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))
             .returning(
                 SCOPE.SCOPE_ID,
