@@ -5,6 +5,7 @@ import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
 import static dev.handofffence.generated.Tables.SERVER;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
+import static dev.handofffence.internal.sql.Conditions.findsRow;
 import static dev.handofffence.internal.sql.Conditions.isTrue;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.greatest;
@@ -75,9 +76,7 @@ final class ReviewSql {
       field(
               hasUnreviewed(IS_READY)
                   .or(hasUnreviewed(IS_SUSPENDED_OR_BLOCKED))
-                  .or(
-                      field(selectOne().from(CLEARED_WORK).where(IS_CLEARED).limit(inline(1)))
-                          .isNotNull()))
+                  .or(findsRow(selectOne().from(CLEARED_WORK).where(IS_CLEARED))))
           .as("has_jobs");
 
   static final Statement STATUS =
@@ -102,13 +101,7 @@ final class ReviewSql {
 
   /** The ORDER BY makes the planner use the index that is meant for the condition. */
   private static Condition hasUnreviewed(Condition state) {
-    return field(
-            selectOne()
-                .from(JOB)
-                .where(isUnreviewed(state))
-                .orderBy(JOB.FAILOVER_NO)
-                .limit(inline(1)))
-        .isNotNull();
+    return findsRow(selectOne().from(JOB).where(isUnreviewed(state)).orderBy(JOB.FAILOVER_NO));
   }
 
   /**

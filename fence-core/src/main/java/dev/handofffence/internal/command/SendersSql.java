@@ -12,6 +12,7 @@ import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
 import static dev.handofffence.internal.query.OperatorSql.isSameJob;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
+import static dev.handofffence.internal.sql.Conditions.findsRow;
 import static dev.handofffence.internal.sql.Conditions.isTrue;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.condition;
@@ -36,7 +37,6 @@ import java.time.Instant;
 import java.util.UUID;
 import org.jooq.Condition;
 import org.jooq.Field;
-import org.jooq.Record1;
 import org.jooq.Record2;
 import org.jooq.Select;
 import org.jooq.Table;
@@ -154,13 +154,7 @@ public final class SendersSql {
             selectOne()
                 .from(ALL_PROVIDER_KEYS)
                 .where(ALL_PROVIDER_KEYS.PROVIDER_KEY.eq(key))
-                .and(ALL_PROVIDER_KEYS.SCOPE_KEY.ne(SCOPE_KEY))
-                .limit(inline(1)));
-    return findsRow(selectOne().from(overdue).where(isInAnotherScope.not()).limit(inline(1)));
-  }
-
-  /** Unlike {@code EXISTS}, a scalar subquery is never planned as a join that scans its table. */
-  private static Condition findsRow(Select<Record1<Integer>> query) {
-    return field(query).isNotNull();
+                .and(ALL_PROVIDER_KEYS.SCOPE_KEY.ne(SCOPE_KEY)));
+    return findsRow(selectOne().from(overdue).where(isInAnotherScope.not()));
   }
 }

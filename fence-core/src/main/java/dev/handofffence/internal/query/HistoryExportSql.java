@@ -13,6 +13,7 @@ import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
 import static dev.handofffence.internal.sql.Columns.sameColumn;
+import static dev.handofffence.internal.sql.Conditions.findsRow;
 import static org.jooq.impl.DSL.castNull;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
@@ -221,12 +222,10 @@ final class HistoryExportSql {
         condition(column(page, WORK_STATE.PURGED))
             .not()
             .or(
-                field(
-                        selectOne()
-                            .from(WORK_EVENT)
-                            .where(OperatorSql.isJob(WORK_EVENT, SCOPE_KEY, id))
-                            .limit(inline(1)))
-                    .isNotNull());
+                findsRow(
+                    selectOne()
+                        .from(WORK_EVENT)
+                        .where(OperatorSql.isJob(WORK_EVENT, SCOPE_KEY, id))));
 
     // A command is recorded right after the entry that it adds, while it still locks the job.
     var command = OPERATOR_COMMAND;

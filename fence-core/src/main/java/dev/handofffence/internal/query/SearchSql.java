@@ -302,16 +302,10 @@ public final class SearchSql {
         .or(hasRow(OUTCOME, scopeKey, workId, Conditions.isTrue(OUTCOME.REFERENCE.eq(REFERENCE))));
   }
 
-  /** This is a scalar subquery, because PostgreSQL may scan the whole table for an EXISTS. */
   private static Condition hasRow(
       Table<?> table, Field<Long> scopeKey, Field<UUID> workId, Condition filter) {
-    return field(
-            selectOne()
-                .from(table)
-                .where(OperatorSql.isJob(table, scopeKey, workId))
-                .and(filter)
-                .limit(inline(1)))
-        .isNotNull();
+    return Conditions.findsRow(
+        selectOne().from(table).where(OperatorSql.isJob(table, scopeKey, workId)).and(filter));
   }
 
   private static Condition matchesIfSet(Param<String> criterion, Field<String> column) {

@@ -9,6 +9,7 @@ import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORKER;
 import static dev.handofffence.generated.Tables.WORK_STATE;
 import static dev.handofffence.internal.query.OperatorSql.isSameJob;
+import static dev.handofffence.internal.sql.Conditions.findsRow;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
@@ -236,12 +237,10 @@ public final class WorkViewSql {
   }
 
   private static Condition isFailing(String source) {
-    return field(
-            selectOne()
-                .from(FAILING_CALL)
-                .where(isSameJob(FAILING_CALL, WORK_STATE))
-                .and(FAILING_CALL.SOURCE.eq(inline(source)))
-                .limit(inline(1)))
-        .isNotNull();
+    return findsRow(
+        selectOne()
+            .from(FAILING_CALL)
+            .where(isSameJob(FAILING_CALL, WORK_STATE))
+            .and(FAILING_CALL.SOURCE.eq(inline(source))));
   }
 }

@@ -4,6 +4,7 @@ import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Record1;
 import org.jooq.Select;
+import org.jooq.SelectLimitStep;
 import org.jooq.impl.DSL;
 
 /** Predicates that the jOOQ DSL cannot express in the form that the planner needs. */
@@ -17,6 +18,14 @@ public final class Conditions {
    */
   public static Condition isTrue(Condition condition) {
     return DSL.condition("({0}) is true", condition);
+  }
+
+  /**
+   * Whether a query finds a row. Unlike {@code EXISTS}, this scalar subquery is never planned as a
+   * join that scans its table.
+   */
+  public static Condition findsRow(SelectLimitStep<Record1<Integer>> query) {
+    return DSL.field(query.limit(DSL.inline(1))).isNotNull();
   }
 
   /** Matches if the condition is false or null. */
