@@ -85,7 +85,7 @@ public final class BulkCommand {
           }
           CommandBatch batch = new CommandBatch(stored.get(), command, scope, revisions);
           return context.dryRun()
-              ? batch.dryRun(context.dataSource(), preview::add)
+              ? batch.dryRun(context, preview)
               : batch.execute(context.dataSource());
         });
   }

@@ -8,6 +8,7 @@ import dev.handofffence.internal.lifecycle.Change;
 import dev.handofffence.internal.lifecycle.Job;
 import dev.handofffence.internal.lifecycle.JobKey;
 import dev.handofffence.internal.lifecycle.Jobs;
+import dev.handofffence.internal.query.OperatorContext;
 import dev.handofffence.internal.query.OperatorSql;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
@@ -21,6 +22,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -67,25 +69,23 @@ public record CommandBatch(
     return result;
   }
 
-  /** Passes each job that the command would change to the consumer, without locking or writing. */
-  CommandResult dryRun(DataSource dataSource, Consumer<Previewed> eligible) {
+  /** Adds the jobs that the command would change to a preview, without locking or writing. */
+  CommandResult dryRun(OperatorContext context, Previews preview) {
     RoundTrip begin =
-        new RoundTrip().add(Previews.READ_LABELS, command.bindJobs(scope, jobs.keySet()));
+        new RoundTrip().add(Script.of(OperatorSql.USE_SCOPE), OperatorSql.binds(scope));
     Results results =
-        AutocommitConnection.with(dataSource, "The command " + spec.kind(), c -> read(c, begin));
-    Map<UUID, String> labels = Previews.labels(results);
-    return evaluate(
-        results,
-        change ->
-            eligible.accept(
-                new Previewed(
-                    WorkRevision.of(scope, change.workId(), change.previousRevision()),
-                    labels.getOrDefault(change.workId(), ""),
-                    change.consequence())));
+        AutocommitConnection.with(
+            context.dataSource(), "The command " + spec.kind(), c -> read(c, begin));
+    Map<WorkRevision, Consequence> eligible = new LinkedHashMap<>();
+    CommandResult result =
+        evaluate(results, change -> eligible.put(revisionBefore(change), change.consequence()));
+    preview.add(context, command, scope, eligible);
+    return result;
   }
 
-  /** A job that a command would change. */
-  record Previewed(WorkRevision job, String label, Consequence consequence) {}
+  private WorkRevision revisionBefore(Change change) {
+    return WorkRevision.of(scope, change.workId(), change.previousRevision());
+  }
 
   /** Commands skip purged jobs, except that their effect can still be resolved or corrected. */
   private boolean isResolvable(Job job) {

@@ -30,6 +30,7 @@ import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.Consequence;
 import dev.handofffence.operator.FailoverAdmin;
 import dev.handofffence.operator.FailoverView;
+import dev.handofffence.operator.WorkRevision;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -103,13 +104,14 @@ public record StoreFailovers(OperatorContext context) implements FailoverAdmin {
       for (Statement query :
           List.of(FailoverSql.UNFINISHED_IN_DOUBT, FailoverSql.FINISHED_IN_DOUBT)) {
         for (JobPages pages = new JobPages(query, scope); pages.hasNext(); ) {
-          Map<Job, Consequence> jobs = new LinkedHashMap<>();
+          Map<WorkRevision, Consequence> jobs = new LinkedHashMap<>();
           for (Job job : review(scope, pages, command.forHistory())) {
-            job.consequenceOfNoDataLoss(id).ifPresent(consequence -> jobs.put(job, consequence));
+            WorkRevision work = WorkRevision.of(scope, job.id(), job.revision());
+            job.consequenceOfNoDataLoss(id).ifPresent(consequence -> jobs.put(work, consequence));
           }
           cleared += jobs.size();
           if (context.dryRun() && !jobs.isEmpty()) {
-            preview.add(context.dataSource(), command, scope, jobs);
+            preview.add(context, command, scope, jobs);
           }
         }
       }
