@@ -13,6 +13,7 @@ import static dev.handofffence.internal.query.OperatorSql.ROW_COUNT;
 import static dev.handofffence.internal.query.OperatorSql.SCOPE_ID;
 import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
 import static dev.handofffence.internal.sql.Columns.column;
+import static dev.handofffence.internal.sql.Columns.sameColumn;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.insertInto;
 import static org.jooq.impl.DSL.lateral;
@@ -44,6 +45,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
 import org.jooq.CommonTableExpression;
+import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.Table;
@@ -160,6 +162,19 @@ public final class CommandSql {
         .of(PROVIDER_KEY)
         .single()
         .get(WORK.PROVIDER_KEY);
+  }
+
+  /** Returns a query for {@link JobPages} that selects the matching jobs of a table. */
+  public static Statement jobPage(Table<?> table, Condition condition) {
+    Field<UUID> id = sameColumn(table, WORK.WORK_ID);
+    return Statement.ofRows(
+        select(id)
+            .from(table)
+            .where(sameColumn(table, WORK.SCOPE_KEY).eq(SCOPE_KEY))
+            .and(id.gt(OperatorSql.WORK_ID))
+            .and(condition)
+            .orderBy(id)
+            .limit(OperatorSql.ROW_LIMIT));
   }
 
   private static Statement labels() {

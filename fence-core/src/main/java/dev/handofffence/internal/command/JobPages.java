@@ -33,7 +33,7 @@ public final class JobPages {
   /**
    * Starts at the first job.
    *
-   * @param query selects up to {@code ROW_LIMIT} job IDs after {@code WORK_ID}, in order
+   * @param query a {@link CommandSql#jobPage}
    */
   public JobPages(Statement query, String scope) {
     this.query = query;

@@ -5,12 +5,11 @@ import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.internal.query.OperatorSql.NOW;
 import static dev.handofffence.internal.query.OperatorSql.ROW_COUNT;
-import static dev.handofffence.internal.query.OperatorSql.ROW_LIMIT;
 import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
-import static dev.handofffence.internal.query.OperatorSql.WORK_ID;
 import static dev.handofffence.internal.sql.Conditions.isTrue;
 import static org.jooq.impl.DSL.count;
 import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.noCondition;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectOne;
 import static org.jooq.impl.DSL.update;
@@ -38,14 +37,7 @@ final class ScopeAdminSql {
           Statement.of(selectOne().from(SCOPE).where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY)).forKeyShare()));
 
   /** A query for {@link JobPages} that selects the unfinished jobs. */
-  static final Statement UNFINISHED =
-      Statement.ofRows(
-          select(DISPATCH.WORK_ID)
-              .from(DISPATCH)
-              .where(DISPATCH.SCOPE_KEY.eq(SCOPE_KEY))
-              .and(DISPATCH.WORK_ID.gt(WORK_ID))
-              .orderBy(DISPATCH.WORK_ID)
-              .limit(ROW_LIMIT));
+  static final Statement UNFINISHED = CommandSql.jobPage(DISPATCH, noCondition());
 
   static final Script DISABLE =
       Script.of(

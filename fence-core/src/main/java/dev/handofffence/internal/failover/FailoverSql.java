@@ -5,13 +5,10 @@ import static dev.handofffence.generated.Tables.FAILOVER;
 import static dev.handofffence.generated.Tables.FAILOVER_ANSWER;
 import static dev.handofffence.generated.Tables.UNFINISHED_WORK;
 import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.internal.command.CommandSql.jobPage;
 import static dev.handofffence.internal.query.OperatorSql.BATCH_SCOPE_KEYS;
 import static dev.handofffence.internal.query.OperatorSql.NOW;
 import static dev.handofffence.internal.query.OperatorSql.ROW_COUNT;
-import static dev.handofffence.internal.query.OperatorSql.ROW_LIMIT;
-import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
-import static dev.handofffence.internal.query.OperatorSql.WORK_ID;
-import static dev.handofffence.internal.sql.Columns.sameColumn;
 import static dev.handofffence.internal.sql.Conditions.isTrue;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.inline;
@@ -27,11 +24,8 @@ import dev.handofffence.internal.command.JobPages;
 import dev.handofffence.internal.sql.FunctionCall;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.ServerSql;
-import java.util.UUID;
-import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
-import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
 /** Lists and acknowledges failovers. */
@@ -82,7 +76,7 @@ public final class FailoverSql {
 
   /** A query for {@link JobPages} that selects the unfinished jobs that may have a loss. */
   static final Statement UNFINISHED_IN_DOUBT =
-      page(
+      jobPage(
           DISPATCH,
           DISPATCH
               .EFFECT
@@ -91,19 +85,7 @@ public final class FailoverSql {
 
   /** The same for finished jobs. The others have no stored loss, and need no review. */
   static final Statement FINISHED_IN_DOUBT =
-      page(WORK, WORK.EFFECT.eq(inline(Effect.unknown)).and(isTrue(WORK.PAYLOAD.isNotNull())));
+      jobPage(WORK, WORK.EFFECT.eq(inline(Effect.unknown)).and(isTrue(WORK.PAYLOAD.isNotNull())));
 
   private FailoverSql() {}
-
-  private static Statement page(Table<?> table, Condition condition) {
-    Field<UUID> id = sameColumn(table, WORK.WORK_ID);
-    return Statement.ofRows(
-        select(id)
-            .from(table)
-            .where(sameColumn(table, WORK.SCOPE_KEY).eq(SCOPE_KEY))
-            .and(id.gt(WORK_ID))
-            .and(condition)
-            .orderBy(id)
-            .limit(ROW_LIMIT));
-  }
 }
