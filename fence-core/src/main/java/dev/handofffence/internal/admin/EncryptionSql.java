@@ -21,6 +21,7 @@ import static org.jooq.impl.DSL.row;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.update;
 
+import dev.handofffence.internal.query.OperatorSql;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Columns;
@@ -71,8 +72,6 @@ final class EncryptionSql {
   @SuppressWarnings("ArrayRecordComponent") // The arrays are never modified or compared.
   record Replacement(long scopeKey, String id, byte[] before, byte[] after, String searchable) {}
 
-  private static final String FIRST_UUID = "00000000-0000-0000-0000-000000000000";
-
   static final Param<byte[]> DIGEST_KEY_ID = param("digest_key_id", SQLDataType.BLOB);
   static final Param<byte[]> HEADER = param("header", SQLDataType.BLOB);
   static final Param<Long> AFTER_SCOPE = param("after_scope", SQLDataType.BIGINT);
@@ -120,8 +119,7 @@ final class EncryptionSql {
           select(inline(true)).where("pg_catalog.row_security_active('durable.work')"));
 
   static final Statement BEGIN =
-      Statement.of(
-          select(StoreSql.durableCommit(), StoreSql.EPOCH_LOCK).select(PlannerSql.USE_INDEXES));
+      OperatorSql.configure(StoreSql.durableCommit(), StoreSql.EPOCH_LOCK);
 
   /** Starts a search, which can take long and therefore holds no lock. */
   static final Statement BEGIN_SEARCH = Statement.of(select(PlannerSql.USE_INDEXES));
@@ -134,7 +132,7 @@ final class EncryptionSql {
 
   /** Returns an ID that precedes those of all rows of the column's table. */
   static String firstId(Column column) {
-    return idOf(column).getType() == String.class ? "" : FIRST_UUID;
+    return idOf(column).getType() == String.class ? "" : OperatorSql.NO_WORK.toString();
   }
 
   /** Reads the next values that lack the current key. */

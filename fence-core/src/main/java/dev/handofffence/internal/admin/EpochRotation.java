@@ -3,6 +3,7 @@ package dev.handofffence.internal.admin;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.generated.tables.records.StoreRecord;
+import dev.handofffence.internal.command.CommandSql;
 import dev.handofffence.internal.jdbc.LockTimeouts;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.BlockingBackends;
@@ -40,8 +41,8 @@ final class EpochRotation {
         new Binds()
             .set(EpochSql.EXPECTED, store.getActiveEpoch())
             .set(EpochSql.NEXT, next)
-            .set(EpochSql.ACTOR, actor)
-            .set(EpochSql.REASON, reason)
+            .set(CommandSql.ACTOR, actor)
+            .set(CommandSql.REASON, reason)
             .set(StoreSql.LOCK_TIMEOUT, TimeUnit.MICROSECONDS.convert(lockTimeout));
     Rows storeRows =
         OwnerConnection.with(owner, "Rotating the epoch", connection -> execute(connection, binds));

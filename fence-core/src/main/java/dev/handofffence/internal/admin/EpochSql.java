@@ -10,6 +10,7 @@ import static org.jooq.impl.DSL.update;
 import static org.jooq.impl.DSL.with;
 
 import dev.handofffence.generated.routines.AddFailover;
+import dev.handofffence.internal.command.CommandSql;
 import dev.handofffence.internal.sql.Columns;
 import dev.handofffence.internal.sql.FunctionCall;
 import dev.handofffence.internal.sql.InsertSelect;
@@ -25,8 +26,6 @@ import org.jooq.impl.SQLDataType;
 final class EpochSql {
   static final Param<UUID> NEXT = param("next_epoch", SQLDataType.UUID);
   static final Param<UUID> EXPECTED = param("expected_epoch", SQLDataType.UUID);
-  static final Param<String> ACTOR = param("actor", SQLDataType.VARCHAR);
-  static final Param<String> REASON = param("reason", SQLDataType.VARCHAR);
 
   /** Activates the next epoch if the expected one is still active. */
   static final Script ROTATE = StoreSql.change(activate(), recordFailover());
@@ -65,8 +64,8 @@ final class EpochSql {
             .set(EPOCH.EPOCH_NO, Columns.column(activated, STORE.EPOCH_NO))
             .set(EPOCH.EPOCH_, NEXT)
             .set(EPOCH.PREVIOUS_EPOCH, EXPECTED)
-            .set(EPOCH.ACTOR, ACTOR)
-            .set(EPOCH.REASON, REASON)
+            .set(EPOCH.ACTOR, CommandSql.ACTOR)
+            .set(EPOCH.REASON, CommandSql.REASON)
             .build(with(activated).insertInto(EPOCH), select -> select.from(activated)));
   }
 }

@@ -2,6 +2,7 @@ package dev.handofffence.internal.admin;
 
 import static dev.handofffence.internal.admin.RetentionSql.KEYS;
 import static dev.handofffence.internal.admin.RetentionSql.WORK;
+import static dev.handofffence.internal.query.OperatorSql.NO_WORK;
 
 import dev.handofffence.WorkState;
 import dev.handofffence.generated.Tables;
@@ -44,7 +45,6 @@ final class Retention {
   private static final Logger LOG = LoggerFactory.getLogger(Retention.class);
 
   private static final int BATCH_SIZE = 1_000;
-  private static final UUID MIN_ID = new UUID(0, 0);
 
   private final DataSource dataSource;
 
@@ -79,7 +79,7 @@ final class Retention {
   private record Cursor(Phase phase, String contract, UUID workId) {
 
     static Cursor startOf(Phase phase) {
-      return new Cursor(phase, "", MIN_ID);
+      return new Cursor(phase, "", NO_WORK);
     }
   }
 
@@ -149,7 +149,7 @@ final class Retention {
     private Cursor contractAfter(String contract, Phase phase) {
       String next = contracts.higher(contract);
       if (next != null) {
-        return new Cursor(phase, next, MIN_ID);
+        return new Cursor(phase, next, NO_WORK);
       }
       return phase == Phase.JOBS
           ? contractAfter("", Phase.EXPIRED_KEYS)

@@ -37,7 +37,7 @@ final class RetentionSql {
   static final RemoveFinishedWork WORK =
       REMOVE_FINISHED_WORK(TTL_SECONDS, STATES, CONTRACT, AFTER_WORK, MAX_ROWS);
 
-  /** The function call that deletes a batch of tombstones . */
+  /** The function call that deletes a batch of tombstones. */
   static final RemoveExpiredKeys KEYS =
       REMOVE_EXPIRED_KEYS(TTL_SECONDS, CONTRACT, AFTER_WORK, MAX_ROWS);
 

@@ -221,14 +221,13 @@ public final class CommandSql {
   }
 
   /** Inserts a history entry for each row of {@code changed}. */
-  static CommonTableExpression<?> insertHistory(
-      Table<?> changed, Field<Instant> at, Field<String> code) {
+  static CommonTableExpression<?> insertHistory(Table<?> changed, Field<String> code) {
     Field<Integer> generation = column(changed, DISPATCH.LEASE_GENERATION);
     Field<UUID> workId = column(changed, DISPATCH.WORK_ID);
     return name("audit")
         .as(
             new InsertSelect()
-                .set(WORK_EVENT.RECORDED_AT, at)
+                .set(WORK_EVENT.RECORDED_AT, OperatorSql.NOW)
                 .set(WORK_EVENT.SCOPE_KEY, SCOPE_KEY)
                 .set(WORK_EVENT.LEASE_GENERATION, generation)
                 .set(WORK_EVENT.WORK_ID, workId)

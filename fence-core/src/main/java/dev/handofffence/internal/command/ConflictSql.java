@@ -4,7 +4,6 @@ import static dev.handofffence.generated.Tables.CONFLICT;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.OPEN_CONFLICT;
 import static dev.handofffence.generated.Tables.OUTCOME;
-import static dev.handofffence.internal.query.OperatorSql.NOW;
 import static dev.handofffence.internal.query.OperatorSql.isBoundJob;
 import static dev.handofffence.internal.query.OperatorSql.isJob;
 import static dev.handofffence.internal.sql.Columns.column;
@@ -117,7 +116,7 @@ public final class ConflictSql {
                         CONFLICT.WORK_ID, CONFLICT.KIND, inline(0).as(DISPATCH.LEASE_GENERATION)));
     Field<String> kind = column(deleted, CONFLICT.KIND);
     return Statement.ofRows(
-        with(deleted, CommandSql.insertHistory(deleted, NOW, kind)).select(kind).from(deleted));
+        with(deleted, CommandSql.insertHistory(deleted, kind)).select(kind).from(deleted));
   }
 
   public static WorkConflict read(WorkView job, Row row, StoreCipher cipher) {

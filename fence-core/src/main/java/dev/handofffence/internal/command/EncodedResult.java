@@ -1,5 +1,7 @@
 package dev.handofffence.internal.command;
 
+import static dev.handofffence.internal.codec.PayloadCodecs.JSON;
+
 import dev.handofffence.Evidence;
 import dev.handofffence.FenceException;
 import dev.handofffence.PayloadCodec;
@@ -22,7 +24,6 @@ import org.jspecify.annotations.Nullable;
 public final class EncodedResult {
 
   private static final String TEXT = "text";
-  private static final String JSON = "json";
 
   private final byte[] bytes;
   private final byte[] digest;

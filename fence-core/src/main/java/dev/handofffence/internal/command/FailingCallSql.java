@@ -79,7 +79,7 @@ public final class FailingCallSql {
             .from(callbacks)
             .union(select(column(reconcilers, DISPATCH.WORK_ID), inline(0)).from(reconcilers));
     var changed = name("changed").as(jobs);
-    var history = CommandSql.insertHistory(changed, NOW, inline(null, SQLDataType.VARCHAR));
+    var history = CommandSql.insertHistory(changed, inline(null, SQLDataType.VARCHAR));
     return Statement.ofRows(
         with(callbacks, reconcilers, changed, history)
             .select(column(changed, DISPATCH.WORK_ID))
@@ -113,13 +113,9 @@ public final class FailingCallSql {
   static FailingCall readCall(WorkView work, Row row) {
     return new Views.FailingCall(
         work,
-        source(row),
+        Enums.of(ErrorSource.class, row.get(FAILING_CALL.SOURCE)),
         row.get(FAILING_CALL.CALLS),
         row.get(NEXT_CALL_AT),
         Optional.ofNullable(row.get(FAILING_CALL.EXCEPTION_CLASS)));
-  }
-
-  private static ErrorSource source(Row row) {
-    return Enums.of(ErrorSource.class, row.get(FAILING_CALL.SOURCE));
   }
 }

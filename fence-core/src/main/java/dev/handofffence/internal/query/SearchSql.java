@@ -264,7 +264,7 @@ public final class SearchSql {
 
   private static Condition matches(Table<?> job) {
     return matchesIfSet(STATE, column(job, WORK_STATE.STATE))
-        .and(matchesIfSet(STATUS, column(job, WorkViewSql.STATUS)))
+        .and(matchesIfSet(STATUS, column(job, WORK_STATE.STATUS)))
         .and(
             condition(
                 "pg_catalog.starts_with({0}, {1})",

@@ -13,7 +13,6 @@ import static dev.handofffence.internal.sql.Conditions.findsRow;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
-import static org.jooq.impl.DSL.noCondition;
 import static org.jooq.impl.DSL.nullif;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectOne;
@@ -61,17 +60,13 @@ public final class WorkViewSql {
       coalesce(
               WORK_STATE.FINISHED_AT,
               when(WORK_STATE.STATE.eq(inline("suspended")), WORK_STATE.DUE_AT),
-              fromLatestPermit(
-                  coalesce(PERMIT.RESOLVED_AT, PERMIT.SETTLED_AT, PERMIT.GRANTED_AT),
-                  noCondition()),
+              fromLatestPermit(coalesce(PERMIT.RESOLVED_AT, PERMIT.SETTLED_AT, PERMIT.GRANTED_AT)),
               WORK_STATE.ENQUEUED_AT)
           .as("changed_at");
 
   /** The declaration of the last attempt, or else the one with which the job was enqueued. */
   private static final Field<dev.handofffence.generated.enums.ProviderSafety> PROVIDER_SAFETY =
       coalesce(WORK_STATE.DECLARED_SAFETY, CONTRACT.PROVIDER_SAFETY).as(CONTRACT.PROVIDER_SAFETY);
-
-  static final Field<String> STATUS = WORK_STATE.STATUS;
 
   private static final Field<Boolean> IS_DUE =
       field(WORK_STATE.DUE_AT.le(STATEMENT_TIME)).as("is_due");
@@ -100,7 +95,7 @@ public final class WorkViewSql {
           CONTRACT.RESULT_FORMAT,
           CONTRACT.MAX_ATTEMPTS,
           WORK_STATE.STATE,
-          STATUS,
+          WORK_STATE.STATUS,
           IS_DUE,
           WORK_STATE.ORDERING_KEY,
           BLOCKED_BY,
@@ -162,7 +157,7 @@ public final class WorkViewSql {
         Enums.of(ProviderSafety.class, row.get(PROVIDER_SAFETY)),
         row.get(CONTRACT.RESULT_FORMAT),
         state,
-        Enums.of(WorkStatus.class, row.get(STATUS)),
+        Enums.of(WorkStatus.class, row.get(WORK_STATE.STATUS)),
         state == WorkState.READY && row.get(IS_DUE),
         Optional.ofNullable(row.get(WORK_STATE.ORDERING_KEY)),
         Optional.ofNullable(row.get(BLOCKED_BY)),
@@ -226,11 +221,10 @@ public final class WorkViewSql {
                 .where(isSameJob(DISPATCH, WORK_STATE))));
   }
 
-  private static <T> Field<T> fromLatestPermit(Field<T> column, Condition condition) {
+  private static <T> Field<T> fromLatestPermit(Field<T> column) {
     return select(column)
         .from(PERMIT)
         .where(isSameJob(PERMIT, WORK_STATE))
-        .and(condition)
         .orderBy(PERMIT.LEASE_GENERATION.desc())
         .limit(inline(1))
         .asField();
