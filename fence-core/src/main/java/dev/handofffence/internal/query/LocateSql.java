@@ -75,35 +75,30 @@ final class LocateSql {
   private static final Map<Candidates, Statement> QUERIES = queries();
 
   private static Map<Candidates, Statement> queries() {
-    Map<Candidates, Statement> queries =
-        new EnumMap<>(
-            Map.of(
-                Candidates.BY_ID,
-                newest(
-                    perContract(ALL_WORK.TOMBSTONE.eq(inline(0)).and(ALL_WORK.WORK_ID.eq(WORK_ID)))
-                        .union(
-                            perContract(
-                                ALL_WORK.TOMBSTONE.eq(inline(1)).and(ALL_WORK.WORK_ID.eq(WORK_ID))))
-                        .union(keys(ALL_WORK, ALL_WORK.PROVIDER_KEY.eq(WORK_ID)))),
-                Candidates.BY_KEY,
-                newest(keys(ALL_WORK, ALL_WORK.IDEMPOTENCY_KEY.eq(SearchSql.KEY))),
-                Candidates.ALL,
-                newest(
-                    perContract(ALL_WORK.TOMBSTONE.eq(inline(0)).and(ALL_WORK.WORK_ID.lt(BEFORE)))),
-                Candidates.UNFINISHED,
-                newest(keys(DISPATCH_QUEUE, noCondition())),
-                Candidates.RETRYING,
-                newest(keys(DISPATCH_QUEUE, SearchSql.MAY_BE_RETRYING)),
-                Candidates.LEASED,
-                newest(keys(DISPATCH_QUEUE, is(DispatchState.leased))),
-                Candidates.SUSPENDED,
-                newest(keys(DISPATCH_QUEUE, is(DispatchState.suspended))),
-                Candidates.FAILED_OR_CANCELED,
-                newest(keys(ALL_WORK, condition(ALL_WORK.UNSUCCESSFUL))),
-                Candidates.UNCONFIRMED,
-                newest(
-                    keys(DISPATCH_QUEUE, noCondition())
-                        .unionAll(keys(ALL_WORK, condition(ALL_WORK.UNSUCCESSFUL))))));
+    Map<Candidates, Statement> queries = new EnumMap<>(Candidates.class);
+    queries.put(
+        Candidates.BY_ID,
+        newest(
+            perContract(ALL_WORK.TOMBSTONE.eq(inline(0)).and(ALL_WORK.WORK_ID.eq(WORK_ID)))
+                .union(
+                    perContract(ALL_WORK.TOMBSTONE.eq(inline(1)).and(ALL_WORK.WORK_ID.eq(WORK_ID))))
+                .union(keys(ALL_WORK, ALL_WORK.PROVIDER_KEY.eq(WORK_ID)))));
+    queries.put(
+        Candidates.BY_KEY, newest(keys(ALL_WORK, ALL_WORK.IDEMPOTENCY_KEY.eq(SearchSql.KEY))));
+    queries.put(
+        Candidates.ALL,
+        newest(perContract(ALL_WORK.TOMBSTONE.eq(inline(0)).and(ALL_WORK.WORK_ID.lt(BEFORE)))));
+    queries.put(Candidates.UNFINISHED, newest(keys(DISPATCH_QUEUE, noCondition())));
+    queries.put(Candidates.RETRYING, newest(keys(DISPATCH_QUEUE, SearchSql.MAY_BE_RETRYING)));
+    queries.put(Candidates.LEASED, newest(keys(DISPATCH_QUEUE, is(DispatchState.leased))));
+    queries.put(Candidates.SUSPENDED, newest(keys(DISPATCH_QUEUE, is(DispatchState.suspended))));
+    queries.put(
+        Candidates.FAILED_OR_CANCELED, newest(keys(ALL_WORK, condition(ALL_WORK.UNSUCCESSFUL))));
+    queries.put(
+        Candidates.UNCONFIRMED,
+        newest(
+            keys(DISPATCH_QUEUE, noCondition())
+                .unionAll(keys(ALL_WORK, condition(ALL_WORK.UNSUCCESSFUL)))));
     queries.put(
         Candidates.BY_LABEL,
         newest(distinctKeys(ALL_LABELS, ALL_LABELS.VALUE.eq(SearchSql.FIRST_LABEL))));
