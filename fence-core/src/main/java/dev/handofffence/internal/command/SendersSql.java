@@ -9,17 +9,20 @@ import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.WORKER;
 import static dev.handofffence.internal.query.OperatorSql.NOW;
 import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
+import static dev.handofffence.internal.query.OperatorSql.isBoundJob;
 import static dev.handofffence.internal.query.OperatorSql.isSameJob;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
 import static dev.handofffence.internal.sql.Conditions.findsRow;
 import static dev.handofffence.internal.sql.Conditions.isTrue;
+import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.max;
+import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectOne;
 import static org.jooq.impl.DSL.unnest;
@@ -37,13 +40,14 @@ import java.time.Instant;
 import java.util.UUID;
 import org.jooq.Condition;
 import org.jooq.Field;
+import org.jooq.Param;
 import org.jooq.Record2;
 import org.jooq.Select;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Reads what is known about the workers that may have run an attempt in a scope. {@link
+ * Reads what is known about the workers that may have run an attempt of a job or in a scope. {@link
  * Lookup.Sender#mayStillSend} decides whether one of them can still send.
  */
 public final class SendersSql {
@@ -73,15 +77,20 @@ public final class SendersSql {
 
   static final Statement OF_SCOPE = ofScope();
 
+  public static final Param<UUID> PROVIDER_KEY = param("provider_key", SQLDataType.UUID);
+
+  /** Finds the workers that may still be running an attempt of one job. */
+  public static final Statement OF_JOB = ofJob();
+
   private SendersSql() {}
 
-  static Lookup.Sender sender(Row row) {
+  public static Lookup.Sender sender(Row row) {
     return new Lookup.Sender(
         row.get(ID), row.get(IS_CONNECTED), row.get(SENDER.HEARTBEAT_AT), row.get(IS_OVERDUE));
   }
 
   /** A worker behind a pooler has no session of its own, so its heartbeat counts instead. */
-  public static Condition isConnected(Field<UUID> worker) {
+  private static Condition isConnected(Field<UUID> worker) {
     Worker pooled = WORKER.as("pooled");
     Field<Boolean> isPooledAndLive =
         field(
@@ -91,6 +100,29 @@ public final class SendersSql {
                 .on(LIVE_WORKER.WORKER_ID.eq(pooled.WORKER_ID))
                 .where(pooled.WORKER_ID.eq(worker)));
     return isTrue(condition(isPooledAndLive).or(Routines.hasSession(worker)));
+  }
+
+  private static Statement ofJob() {
+    Table<?> senders =
+        select(PERMIT.LEASE_OWNER.as(ID))
+            .from(PERMIT)
+            .where(isBoundJob(PERMIT))
+            .and(PERMIT.REPORT.eq(inline(FactKind.unanswered)))
+            .union(
+                select(WORKER.WORKER_ID)
+                    .from(WORKER)
+                    .where(WORKER.OVERDUE_JOBS.isNotNull())
+                    .and(PROVIDER_KEY.eq(any(WORKER.OVERDUE_JOBS))))
+            .offset(inline(0)) // reads the locks only for these workers
+            .asTable("senders");
+    Field<UUID> id = column(senders, ID);
+    return Statement.ofRows(
+        select(id, field(isConnected(id)).as(IS_CONNECTED), SENDER.HEARTBEAT_AT)
+            .select(field(isTrue(PROVIDER_KEY.eq(any(SENDER.OVERDUE_JOBS)))).as(IS_OVERDUE))
+            .from(senders)
+            .leftJoin(SENDER)
+            .on(SENDER.WORKER_ID.eq(id))
+            .orderBy(id));
   }
 
   private static Statement ofScope() {

@@ -11,6 +11,7 @@ import dev.handofffence.internal.command.CommandSpec;
 import dev.handofffence.internal.command.CommandSql;
 import dev.handofffence.internal.command.EncodedResult;
 import dev.handofffence.internal.command.Report;
+import dev.handofffence.internal.command.SendersSql;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.jdbc.LockTimeouts;
 import dev.handofffence.internal.lifecycle.Cause;
@@ -165,8 +166,8 @@ public record ReconciliationWriter(StoreIdentity store, DataSource runtime) {
   /** The job must be locked before its senders are read, so that none can report in between. */
   private static List<Lookup.Sender> senders(Connection transaction, AmbiguousWork work)
       throws SQLException {
-    Binds binds = binds(work).set(LiveWorkersSql.PROVIDER_KEY, work.providerKey());
-    return RoundTrip.query(transaction, LiveWorkersSql.QUERY, binds).map(LiveWorkersSql::worker);
+    Binds binds = binds(work).set(SendersSql.PROVIDER_KEY, work.providerKey());
+    return RoundTrip.query(transaction, SendersSql.OF_JOB, binds).map(SendersSql::sender);
   }
 
   /**
