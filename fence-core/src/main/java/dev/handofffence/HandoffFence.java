@@ -11,8 +11,11 @@ import org.jooq.Configuration;
  *
  * <pre>{@code
  * var result = db.transactionResult(tx -> work.fence().execute(tx, callback, work.cancellation()));
- * if (!result.isSuccess() || !result.orElseThrow().handoffPrepared()) {
- *   return WorkExit.retryBeforeEffect("not_prepared");
+ * if (result instanceof OperationResult.Failure<HandoffResult> refused) {
+ *   return WorkExit.retryBeforeEffect(refused.problem().code());
+ * }
+ * if (!result.orElseThrow().handoffPrepared()) {
+ *   return WorkExit.failedWithoutEffect("not_authorized");
  * }
  * work.fence().requireCommitted(result.orElseThrow());
  * return WorkExit.succeeded(payments.charge(work.providerKey(), work.payload()));

@@ -2,6 +2,7 @@ package dev.handofffence.shop;
 
 import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 import static dev.handofffence.WorkExit.failedWithoutEffect;
+import static dev.handofffence.WorkExit.rejected;
 import static dev.handofffence.shop.db.Tables.CUSTOMER;
 import static dev.handofffence.shop.db.Tables.ORDERS;
 
@@ -29,7 +30,7 @@ record ChargeCard(PaymentProvider provider)
   public WorkExit<String> execute(WorkContext<Charge, String> work) {
     return work.handOff(tx -> mayCharge(tx, work.payload().customerId()))
         .ifDenied(failedWithoutEffect("not_authorized"))
-        .ifThrown(CardDeclined.class, e -> failedWithoutEffect("card_declined"))
+        .ifThrown(CardDeclined.class, e -> rejected("card_declined"))
         .withReference(chargeId -> chargeId)
         .thenSend(key -> provider.charge(key, work.payload()));
   }

@@ -125,8 +125,7 @@ record SearchCriteria(Map<String, String> fields) {
     fields.forEach(
         (name, value) ->
             entries.add(
-                Html.of(
-                    "<dt>{}</dt><dd>{}</dd>\n",
+                Layout.detail(
                     LABELS.getOrDefault(name, name),
                     name.equals(SINCE) ? "last " + value : value)));
     return entries;

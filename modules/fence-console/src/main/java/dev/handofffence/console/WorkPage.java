@@ -312,8 +312,7 @@ final class WorkPage implements Submission {
    * submission.
    */
   private String submitted(String field) {
-    ConsoleRequest request = context.request();
-    return request.method().equals("POST") ? request.parameter(field).orElse("") : "";
+    return context.request().method().equals("POST") ? context.field(field) : "";
   }
 
   /**
@@ -460,7 +459,7 @@ final class WorkPage implements Submission {
         .ifPresent(
             requestedAt -> add(entries, "Cancellation requested", Labels.timestamp(requestedAt)));
     add(entries, "Revision", work.revision());
-    return Html.of("<dl>{}</dl>", entries);
+    return Layout.details(entries);
   }
 
   private static void add(List<Html> entries, String name, Object value) {

@@ -2,6 +2,7 @@ package dev.handofffence.test;
 
 import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 import static dev.handofffence.WorkExit.failedWithoutEffect;
+import static dev.handofffence.WorkExit.rejected;
 
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
@@ -37,7 +38,7 @@ final class ChargeCard {
         .authorize((tx, work) -> mayCharge(tx, work.payload()) && recordInLedger(tx, work))
         .send(work -> provider.charge(work.providerKey(), work.payload()))
         .ifDenied(failedWithoutEffect("not_authorized"))
-        .ifThrown(PaymentProvider.Declined.class, e -> failedWithoutEffect("card_declined"))
+        .ifThrown(PaymentProvider.Declined.class, e -> rejected("card_declined"))
         .onCompletion(ChargeCard::updateOrder);
   }
 
