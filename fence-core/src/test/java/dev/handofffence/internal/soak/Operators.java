@@ -1,6 +1,5 @@
 package dev.handofffence.internal.soak;
 
-import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
@@ -63,9 +62,7 @@ final class Operators {
   }
 
   private boolean resolve(WorkOperator operator, WorkView work) {
-    if (work.effect() == Effect.YES) { // of an older epoch, and not released in a disabled scope
-      return applyCommand(work, operator::cancel);
-    } else if (context.provider.calls(work.workId()) > 0) {
+    if (context.provider.calls(work.workId()) > 0) {
       return applyCommand(
           work, (filter, audit) -> operator.resolve(filter, Evidence.applied("receipt"), audit));
     } else if (!canBeSent(work)) {
