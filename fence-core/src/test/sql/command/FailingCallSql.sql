@@ -30,7 +30,7 @@ from
       durable.failing_call.scope_key = :scope_key
       and durable.failing_call.work_id = target.work_id
     )
-    fetch next 1 rows only
+    offset 0 rows
   ) as failing;
 
 -- FailingCallSql.RETRY

@@ -10,6 +10,7 @@ import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.CapturedLog;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.ErrorSource;
 import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.WorkError;
@@ -22,8 +23,11 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -271,15 +275,64 @@ class CallFailuresTest {
 
   @Test
   void overdueCallbackWithoutAWorker_isListedAsFailing() {
+    UUID work = canceledWithoutAWorker();
+    assertThat(failingCalls(work)).isEmpty();
+
+    makeOverdue(work);
+
+    assertThat(failingCalls(work)).singleElement().returns(0, FailingCall::calls);
+  }
+
+  @Test
+  void jobWithTwoFailingCalls_hasBothListedAndIsRetriedOnce() {
+    UUID work = canceledWithoutAWorker();
+    WorkFilter byId = WorkFilter.byId(work);
+    store.change("completion_event", work, "attempts = 7");
+    operator.retry(byId.includingCanceled(), AUDIT);
+    operator.cancel(byId, AUDIT);
+    makeOverdue(work);
+    WorkFilter byContract =
+        WorkFilter.all().withContract(operator.list(byId, 1).get(0).contractName());
+
+    for (WorkFilter filter : List.of(byId, byContract)) {
+      assertThat(operator.failingCalls(filter, 10))
+          .extracting(FailingCall::calls)
+          .containsExactlyInAnyOrder(0, 7);
+      CommandResult dryRun = operator.dryRun().retryCalls(filter, AUDIT);
+      assertThat(dryRun.changed()).isEqualTo(1);
+      assertThat(dryRun.preview().jobs()).hasSize(1);
+      assertThat(operator.retryCalls(filter, AUDIT))
+          .returns(1L, CommandResult::changed)
+          .returns(Map.of(), CommandResult::refused);
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void retryDuringAMigration_isRefusedLikeOtherCommands() throws SQLException {
+    UUID work = canceledWithoutAWorker();
+    makeOverdue(work);
+    try (Connection migration = store.database.owner().getConnection();
+        Statement statement = migration.createStatement()) {
+      migration.setAutoCommit(false);
+      statement.execute("SELECT pg_advisory_xact_lock(durable.epoch_lock_key())");
+
+      assertThat(operator.retryCalls(WorkFilter.byId(work), AUDIT).refused())
+          .containsOnlyKeys(Problem.COMMAND_IN_PROGRESS);
+    }
+  }
+
+  /** Returns a finished job whose completion callback no worker runs. */
+  private UUID canceledWithoutAWorker() {
     Handler handler = new Handler((tx, job) -> {});
     store.builder().register(handler).runOnce(1, Duration.ofMinutes(5)); // declares the callback
     UUID work = store.enqueue(handler.contract);
     operator.cancel(WorkFilter.byId(work), AUDIT);
-    assertThat(failingCalls(work)).isEmpty();
+    return work;
+  }
 
+  private void makeOverdue(UUID work) {
     store.change("completion_event", work, "due_at = now() - interval '6 minutes'");
-
-    assertThat(failingCalls(work)).singleElement().returns(0, FailingCall::calls);
   }
 
   @Test

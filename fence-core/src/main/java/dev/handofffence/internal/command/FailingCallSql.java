@@ -43,7 +43,9 @@ public final class FailingCallSql {
           .where(CONTRACT.CONTRACT_KEY.eq(FAILING_CALL.CONTRACT_KEY))
           .asField("contract_name");
 
-  /** Returns a row for each job in {@link CommandSql#TARGETS} that has a failing call. */
+  /**
+   * Returns the failing calls of the jobs in {@link CommandSql#TARGETS}. A job can have several.
+   */
   static final Statement CALLS = calls();
 
   /**
@@ -60,7 +62,7 @@ public final class FailingCallSql {
             .select(CONTRACT_NAME)
             .from(FAILING_CALL)
             .where(isJob(FAILING_CALL, SCOPE_KEY, CommandSql.WORK_IDS.field()))
-            .limit(inline(1))
+            .offset(inline(0)) // forces one lookup per job
             .asTable("failing");
     return Statement.ofRows(
         select(CommandSql.TARGETS.ordinality())

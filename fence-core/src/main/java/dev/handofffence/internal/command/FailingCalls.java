@@ -3,7 +3,7 @@ package dev.handofffence.internal.command;
 import static dev.handofffence.generated.Tables.DISPATCH;
 
 import dev.handofffence.Problem;
-import dev.handofffence.internal.jdbc.OwnTransaction;
+import dev.handofffence.internal.jdbc.LockTimeouts;
 import dev.handofffence.internal.query.Listing;
 import dev.handofffence.internal.query.OperatorContext;
 import dev.handofffence.internal.query.OperatorSql;
@@ -22,12 +22,12 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Comparator;
 import java.util.EnumMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.BiConsumer;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -36,6 +36,7 @@ public record FailingCalls(OperatorContext context) {
 
   public List<FailingCall> list(WorkFilter filter, int limit) {
     return Listing.of(context, filter, Candidates.FAILING_CALL, limit).all().stream()
+        .distinct()
         .collect(Collectors.groupingBy(WorkView::scope))
         .values()
         .stream()
@@ -64,14 +65,16 @@ public record FailingCalls(OperatorContext context) {
       String scope,
       List<WorkRevision> jobs,
       BiConsumer<WorkRevision, String> preview) {
-    Rows calls = readCalls(scope, jobs.stream().map(WorkRevision::workId));
-    Function<Row, WorkRevision> jobOf = row -> jobs.get(CommandSql.TARGETS.indexOf(row));
-    if (context.dryRun()) {
-      calls.forEach(row -> preview.accept(jobOf.apply(row), row.get(FailingCallSql.CONTRACT_NAME)));
-      return CommandResult.of(calls.size(), Map.of());
+    Map<WorkRevision, String> failing = new LinkedHashMap<>();
+    for (Row row : readCalls(scope, jobs.stream().map(WorkRevision::workId))) {
+      failing.put(jobs.get(CommandSql.TARGETS.indexOf(row)), row.get(FailingCallSql.CONTRACT_NAME));
     }
-    List<UUID> ids = calls.map(jobOf.andThen(WorkRevision::workId));
-    return OwnTransaction.run(
+    if (context.dryRun()) {
+      failing.forEach(preview);
+      return CommandResult.of(failing.size(), Map.of());
+    }
+    List<UUID> ids = failing.keySet().stream().map(WorkRevision::workId).toList();
+    return LockTimeouts.inTransaction(
         context.dataSource(), "Retrying calls", tx -> makeDue(tx, command, scope, ids));
   }
 

@@ -35,10 +35,7 @@ public record Search(
   /** The matches in a page of candidates, and the cursor of the next page if there is one. */
   record Page(List<WorkView> matches, @Nullable UUID next) {
 
-    /**
-     * Returns each match once. A job appears twice in a page if both its completion callback and
-     * its reconciler are failing.
-     */
+    /** Returns each match once. A page of failing calls has a job once for each of its calls. */
     List<WorkRevision> revisions() {
       return matches.stream().map(Search::toRevision).distinct().toList();
     }
