@@ -84,6 +84,7 @@ final class Round {
             List.of(
                 restore,
                 restore,
+                this::failOverAtAPeak,
                 chance(2) ? shop.failovers::crash : () -> shop.failovers.lossless(this::step),
                 shop.failovers::rotateEpoch,
                 shop::encryptWithANewKey,
@@ -95,6 +96,20 @@ final class Round {
     return incidents;
   }
 
+  /**
+   * Loses a few busy seconds, and lets the next worker run when the last delayed job is due. Random
+   * pauses would rarely keep the loss that short, and also end within that job's window.
+   */
+  private void failOverAtAPeak() {
+    Runnable traffic =
+        () -> {
+          placeOrders(size / 10);
+          act();
+        };
+    shop.failovers.lossy(traffic, () -> shop.database.clock.advance(Collections.min(PAUSES)));
+    shop.database.clock.advance(Collections.max(Shop.DELAYS));
+  }
+
   private void steps(int min, int max) {
     for (int left = shop.random.nextInt(min, max + 1); left > 0; left--) {
       step();
@@ -102,6 +117,11 @@ final class Round {
   }
 
   private void step() {
+    act();
+    pause();
+  }
+
+  private void act() {
     placeOrders(size / STEPS + 1);
     if (chance(6)) {
       release();
@@ -131,7 +151,6 @@ final class Round {
       shop.resumeStalledWorkers();
     }
     shop.oracle.check();
-    pause();
   }
 
   private void placeOrders(int count) {

@@ -33,7 +33,7 @@ final class Shop {
   static final List<String> SCOPES = List.of("north", "south");
   private static final String SUBSCRIPTION = "subscription-";
 
-  private static final List<Duration> DELAYS =
+  static final List<Duration> DELAYS =
       List.of(Duration.ofMinutes(50), Duration.ofHours(6), Duration.ofHours(25));
 
   private static final List<RetryPolicy> POLICIES =
