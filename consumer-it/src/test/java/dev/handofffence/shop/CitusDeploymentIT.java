@@ -177,9 +177,9 @@ class CitusDeploymentIT {
             .dispatcher(node.dataSource(shop.name, shop.role("dispatcher")))
             .register(shop.chargeCard)
             .start()) {
-      await("the worker to fail", () -> worker.health().problem().isPresent());
+      // The callback loop can report the problem first, which does not change the state.
+      await("the worker to fail", () -> worker.health().state() == WorkerHealth.State.INCOMPATIBLE);
       assertThat(worker.health().problem()).contains(Problem.CITUS_DATA_NODE);
-      assertThat(worker.health().state()).isEqualTo(WorkerHealth.State.INCOMPATIBLE);
     }
   }
 
