@@ -80,9 +80,10 @@ final class Database implements AutoCloseable {
     primary = standby.orElseThrow();
     standby = Optional.empty();
     primary.promote();
-    owner.setPortNumbers(new int[] {primary.port()});
     superuser.setPortNumbers(new int[] {primary.port()});
+    // A stalled worker reconnects at once, and must not record the failover by an outdated clock.
     clock.advance(Duration.ZERO);
+    owner.setPortNumbers(new int[] {primary.port()});
     pool.getHikariPoolMXBean().softEvictConnections();
   }
 
