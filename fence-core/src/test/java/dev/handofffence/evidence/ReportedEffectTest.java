@@ -232,6 +232,22 @@ class ReportedEffectTest {
   }
 
   @Test
+  void finishedJob_getsACallbackForItsLossOnlyWithTheNextChange() {
+    shop.fail(ORDER);
+    shop.disconnectStandby();
+    shop.failOver();
+    shop.runLater();
+    assertThat(shop.callbacks(ORDER)).containsExactly(new Notification(FAILED, Effect.NO));
+
+    shop.cancel(ORDER);
+    shop.run();
+
+    assertThat(shop.callbacks(ORDER))
+        .containsExactly(
+            new Notification(FAILED, Effect.NO), new Notification(FAILED, Effect.UNKNOWN));
+  }
+
+  @Test
   void attemptCode_remainsVisibleWhileTheJobIsSuspended() {
     shop.deploy(RECONCILE_BEFORE_RETRY);
     shop.attempt(ORDER, TIME_OUT);

@@ -359,15 +359,18 @@ public enum Rule {
 
   /**
    * Detects duplicate, wrong, premature and missing completion callbacks. A report about a finished
-   * job may cause another callback, but only one callback of a job may see the effect "yes".
+   * job may cause another callback, and storing a loss may cause one that sees "unknown". Only one
+   * callback of a job may see the effect "yes".
    */
   COMPLETION_CALLBACK_RUNS_ONCE(
       "deletes the event and runs the callback, whose writes therefore commit exactly once") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       List<Completion> observed = work.lastCompletions();
+      long reports = work.eventsSinceFinish("outcome", "late_outcome", "resolve");
+      long unknown = observed.stream().filter(each -> each.effect().equals("unknown")).count();
       boolean hasDuplicate =
-          observed.size() > 1 + work.reportsSinceFinish()
+          observed.size() > 1 + reports + Math.min(unknown, work.eventsSinceFinish("failover"))
               || work.all(Completion.class).filter(each -> each.effect().equals("yes")).count() > 1;
       return Stream.concat(
           observed.stream()

@@ -96,17 +96,15 @@ record WorkHistory(UUID id, List<Fact> facts) {
     return all(Fact.Completion.class).filter(observed -> !isRetriedSince(observed.at())).toList();
   }
 
-  /** Counts the reports that arrived after the job finished. Each can change its effect. */
-  long reportsSinceFinish() {
+  /** Counts the events with the given names that were recorded after the job finished. */
+  long eventsSinceFinish(String... names) {
     Instant finishedAt =
         Stream.concat(
                 all(Finished.class).map(Finished::at), permits("applied").map(Permit::settledAt))
             .flatMap(Stream::ofNullable)
             .findFirst()
             .orElse(Instant.MAX);
-    return events("outcome", "late_outcome", "resolve")
-        .filter(event -> event.at().isAfter(finishedAt))
-        .count();
+    return events(names).filter(event -> event.at().isAfter(finishedAt)).count();
   }
 
   Stream<Event> events(String... names) {

@@ -379,6 +379,20 @@ class RuleTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"unknown, 80, false", "unknown, 59, true", "no, 80, true"})
+  void lossOfAFinishedJob_explainsOnlyACallbackThatSeesUnknown(
+      String secondEffect, int storedAt, boolean isViolation) {
+    HistoryBuilder job =
+        finished("failed")
+            .and(
+                new Completion(at(70), "failed", "no"),
+                new Event(at(storedAt), "failover", 0, null, "failed"),
+                new Completion(at(90), "failed", secondEffect));
+
+    assertThat(violates(Rule.COMPLETION_CALLBACK_RUNS_ONCE, job)).isEqualTo(isViolation);
+  }
+
+  @ParameterizedTest
   @CsvSource({
     "provider_keyed, provider_keyed, unresolved, false",
     "provider_keyed, idempotent, unresolved, true",
