@@ -48,6 +48,7 @@ class ActuatorTest {
 
   private static final String RETRYING =
       "fence_work_retrying{code=\"IllegalStateException\",contract=\"charge-card\",effect=\"unknown\"}";
+  private static final String LAG = "fence_queue_lag_seconds{contract=\"charge-card\"}";
   private static final String SUSPENDED =
       "fence_work_suspended{code=\"ambiguous_outcome\",contract=\"charge-card\",effect=\"unknown\"}";
   private static final String SUCCEEDED =
@@ -140,11 +141,12 @@ class ActuatorTest {
     orders.create("withdrawn", 3);
     Set<String> seenSamples = new HashSet<>();
     // The "retrying" metric omits a job while its attempt is running. The next assertions
-    // therefore poll Actuator until they observe a job between two attempts.
+    // therefore poll Actuator until they observe a job between two attempts. A scrape that overlaps
+    // a refresh can have the job in only one of its gauges.
     Eventually.that(
         () -> {
           Map<String, Double> now = samples();
-          assertThat(now).containsKeys(RETRYING, RETRIED);
+          assertThat(now).containsKeys(RETRYING, LAG, RETRIED);
           seenSamples.addAll(now.keySet());
         });
     assertThat(json("fence").at("/workers/0/name").asText()).isNotBlank();
