@@ -126,6 +126,8 @@
     <fence.test.groups/>
     <fence.test.excludedGroups>slow,scale</fence.test.excludedGroups>
     <fence.browser/>
+    <!-- What a test class logs goes to target/surefire-reports/CLASS-output.txt. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- Each test JVM starts its own PostgreSQL server. Modules build in parallel instead: see .mvn/maven.config. -->
     <forkCount>1</forkCount>
     <!-- Test JVMs are too short-lived to benefit from the optimizing compiler. Disabling it also shrinks the code cache,

@@ -21,7 +21,6 @@ import org.awaitility.Awaitility;
 import org.jooq.DSLContext;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -34,7 +33,17 @@ class BatchCallbackTest {
 
   private static final int JOBS = 150;
 
-  @AutoClose private final Store store = new Store();
+  private static final String TABLES =
+      """
+        CREATE SCHEMA app;
+        CREATE TABLE app.ledger (key text, scope text, contract text, call uuid, tx bigint DEFAULT txid_current());
+        CREATE TABLE app.once (id integer UNIQUE INITIALLY DEFERRED);
+        CREATE TABLE app.account AS SELECT 1 AS id;
+        GRANT USAGE ON SCHEMA app TO PUBLIC;
+        GRANT ALL ON ALL TABLES IN SCHEMA app TO PUBLIC
+        """;
+
+  @AutoClose private final Store store = new Store(TABLES);
 
   private final WorkContract<String, String> contract =
       Store.testContract(ProviderSafety.IDEMPOTENT);
@@ -73,19 +82,6 @@ class BatchCallbackTest {
     Fault(Step step) {
       this.step = step;
     }
-  }
-
-  @BeforeEach
-  void createTables() {
-    store.database.execute(
-        """
-        CREATE SCHEMA app;
-        CREATE TABLE app.ledger (key text, scope text, contract text, call uuid, tx bigint DEFAULT txid_current());
-        CREATE TABLE app.once (id integer UNIQUE INITIALLY DEFERRED);
-        CREATE TABLE app.account AS SELECT 1 AS id;
-        GRANT USAGE ON SCHEMA app TO PUBLIC;
-        GRANT ALL ON ALL TABLES IN SCHEMA app TO PUBLIC
-        """);
   }
 
   @Test

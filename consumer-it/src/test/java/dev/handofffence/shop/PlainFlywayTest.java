@@ -23,6 +23,7 @@ import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -75,6 +76,7 @@ class PlainFlywayTest {
 
   @ParameterizedTest
   @MethodSource("settings")
+  @Tag("slow")
   void deploy_upgradesInTheHistoryTableThatFlywayCreated(Map<String, String> settings) {
     library(settings).target("2").load().migrate();
     UUID epoch = store.epoch().orElseThrow();

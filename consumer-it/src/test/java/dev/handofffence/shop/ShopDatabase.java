@@ -5,6 +5,7 @@ import static dev.handofffence.shop.db.Tables.ORDERS;
 
 import dev.handofffence.WorkQueue;
 import dev.handofffence.testing.PostgresServer;
+import dev.handofffence.testing.ReusableDatabase;
 import dev.handofffence.worker.Worker;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -15,7 +16,7 @@ import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
-/** A new shop database for one test. Customer 1 may be charged; customer 2 may not. */
+/** A shop database for one test. Customer 1 may be charged; customer 2 may not. */
 final class ShopDatabase implements AutoCloseable {
 
   static final int CUSTOMER_1 = 1;
@@ -25,14 +26,15 @@ final class ShopDatabase implements AutoCloseable {
   private static final String PASSWORD = "only-for-tests";
 
   private final PostgresServer server = PostgresServer.shared();
-  private final String name = server.createDatabase("shop", ShopDatabase::deploy);
-  final DataSource dataSource = dataSource(name);
+  private final ReusableDatabase reusable = ReusableDatabase.acquire("shop", ShopDatabase::deploy);
+  private final String name = reusable.name();
+  final DataSource dataSource = reusable.pool(ROLE, PASSWORD);
   final DSLContext db = DSL.using(dataSource, SQLDialect.POSTGRES);
   final WorkQueue queue = WorkQueue.of(dataSource);
   final Orders orders = new Orders(db, queue);
 
   ShopDatabase() {
-    server.recordSession(dataSource);
+    server.recordSession(dataSource(name));
   }
 
   /** Connects as the shop's only role, which is not a superuser. */
@@ -119,6 +121,6 @@ final class ShopDatabase implements AutoCloseable {
 
   @Override
   public void close() {
-    server.dropDatabase(name);
+    reusable.release();
   }
 }

@@ -2,12 +2,14 @@ package dev.handofffence.architecture;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import dev.handofffence.generated.type.DurationConverter;
 import dev.handofffence.testing.Reachability;
 import org.junit.jupiter.api.Test;
 
 /** Walks the call graph from the public API to find code that is unused or used only by tests. */
+@ArchTag("slow")
 @AnalyzeClasses(
     packages = "dev.handofffence",
     importOptions = ArchitectureTest.ProductionClasses.class)

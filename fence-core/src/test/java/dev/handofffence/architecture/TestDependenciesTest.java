@@ -7,6 +7,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 
@@ -14,6 +15,7 @@ import com.tngtech.archunit.lang.ArchRule;
  * Checks that tests and fixtures outside the {@code internal} packages use the public API, as an
  * application would.
  */
+@ArchTag("slow")
 @AnalyzeClasses(packages = "dev.handofffence", importOptions = ImportOption.OnlyIncludeTests.class)
 class TestDependenciesTest {
 

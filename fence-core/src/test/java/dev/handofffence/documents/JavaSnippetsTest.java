@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -31,6 +32,7 @@ class JavaSnippetsTest {
 
   @ParameterizedTest
   @MethodSource("pagesWithFragments")
+  @Tag("slow")
   void everyFragment_compiles(Page page) throws IOException {
     for (Block fragment : fragments(page)) {
       List<String> asMembers = compile(fragment, "//MEMBERS");

@@ -136,21 +136,21 @@ final class Shop implements AutoCloseable {
   /** Runs at the start of each completion callback. */
   volatile Runnable beforeCallback = () -> {};
 
-  final Store store = new Store();
+  private static final String TABLES =
+      """
+      CREATE TABLE public.callback_log (id bigint GENERATED ALWAYS AS IDENTITY, name text, state text, effect text);
+      GRANT SELECT, INSERT ON public.callback_log TO PUBLIC;
+      CREATE SCHEMA standby;
+      """
+          + forEachTable("EXECUTE format('CREATE TABLE standby.%I (LIKE %s)', t.relname, t.name);");
+
+  final Store store = new Store(DatabaseClock.ALL_STOPPED, TABLES);
   private final DatabaseClock clock = DatabaseClock.stopAll(store.database);
   private WorkQueue queue = store.queue().scope(Store.SCOPE);
   private final WorkOperator operator = store.operator();
   private WorkContract<String, String> deployed = contract(PROVIDER_KEYED);
   private final List<Runnable> releases = new ArrayList<>();
   private boolean damaged;
-
-  Shop() {
-    store.database.execute(
-        """
-        CREATE TABLE public.callback_log (id bigint GENERATED ALWAYS AS IDENTITY, name text, state text, effect text);
-        GRANT INSERT ON public.callback_log TO PUBLIC
-        """);
-  }
 
   // Deployments
 
@@ -291,7 +291,7 @@ final class Shop implements AutoCloseable {
 
   /** Returns the completion callbacks that committed for an order, oldest first. */
   List<Notification> callbacks(String order) {
-    return DSL.using(store.database.superuser(), SQLDialect.POSTGRES)
+    return DSL.using(store.runtime(), SQLDialect.POSTGRES)
         .fetch("SELECT state, effect FROM public.callback_log WHERE name = ? ORDER BY id", order)
         .map(
             row ->
@@ -507,8 +507,8 @@ final class Shop implements AutoCloseable {
 
   /** Stops replication. {@link #failOver} loses everything that commits after this call. */
   void disconnectStandby() {
-    store.database.execute("CREATE SCHEMA standby");
-    forEachTable("EXECUTE format('CREATE TABLE standby.%I AS TABLE %s', t.relname, t.name);");
+    store.database.executeWithoutTriggers(
+        forEachTable("EXECUTE format('INSERT INTO standby.%I TABLE %s', t.relname, t.name);"));
   }
 
   /** Returns every table to its contents on the standby, and records a failover. */
@@ -528,16 +528,16 @@ final class Shop implements AutoCloseable {
   /** Returns every table to its contents on the standby, unnoticed by the library. */
   void restore() {
     tick();
-    forEachTable(
-        """
+    store.database.executeWithoutTriggers(
+        forEachTable(
+            """
         EXECUTE format('DELETE FROM %s', t.name);
         EXECUTE format('INSERT INTO %s (%s) OVERRIDING SYSTEM VALUE SELECT %2$s FROM standby.%I', t.name, t.columns, t.relname);
-        """);
+        """));
   }
 
-  private void forEachTable(String statements) {
-    store.database.executeWithoutTriggers(
-        """
+  private static String forEachTable(String statements) {
+    return """
         DO $$ DECLARE t record; BEGIN
           FOR t IN SELECT c.oid::regclass AS name, c.relname, string_agg(quote_ident(a.attname), ', ') AS columns
                    FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid
@@ -547,7 +547,7 @@ final class Shop implements AutoCloseable {
           LOOP %s END LOOP;
         END $$
         """
-            .formatted(statements));
+        .formatted(statements);
   }
 
   /** Deletes the dispatch rows, as an administrator might do to empty the queue. */

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -74,6 +75,7 @@ class BackgroundReviewTest {
   }
 
   @Test
+  @Tag("slow")
   void backlogOfSeveralBatches_isReviewedAndRunOnce() {
     var contract = Merchant.contract(ProviderSafety.PROVIDER_KEYED);
     merchant.queue.enqueueAllAndCommit(

@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class RepeatedEnqueueTest {
 
-  @AutoClose private final DurableDatabase database = DurableDatabase.create();
+  @AutoClose private final DurableDatabase database = DurableDatabase.create(DatabaseClock.STOPPED);
   private final DatabaseClock clock = DatabaseClock.stop(database);
   private final Merchant merchant =
       new Merchant(

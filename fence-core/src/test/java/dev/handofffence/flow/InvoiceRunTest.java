@@ -11,6 +11,7 @@ import dev.handofffence.Provider;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.DatabaseClock;
 import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.Store;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
@@ -30,7 +31,7 @@ class InvoiceRunTest {
   private static final double MILLIS_PER_TOKEN = 100;
   private static final String ALLOWANCE = " FROM durable.provider_allowance('billing', 0, false)";
 
-  @AutoClose private final FlowFixture flow = new FlowFixture();
+  @AutoClose private final FlowFixture flow = new FlowFixture(new Store(DatabaseClock.STOPPED));
   private final DurableDatabase database = flow.store.database;
   private final DatabaseClock clock = DatabaseClock.stop(database);
 

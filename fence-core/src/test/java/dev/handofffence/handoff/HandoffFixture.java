@@ -24,7 +24,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 
 /**
- * The base class for tests of the fence. Each test class gets its own database. Each test gets a
+ * The base class for tests of the fence. The tests of a class share a database. Each test gets a
  * running job ({@code work}) and a database session ({@code caller}) in which to call the job's
  * fence.
  */
@@ -39,7 +39,7 @@ public abstract class HandoffFixture {
 
   @BeforeAll
   protected void createDatabase() {
-    database = DurableDatabase.create();
+    database = DurableDatabase.create(ApplicationSchema.TABLES);
     application = ApplicationSchema.create(database);
     locks = new RowLocks(database);
   }

@@ -45,7 +45,7 @@ class LostHandoffTest {
   @BeforeAll
   static void startServer() {
     server = PostgresServer.startDurable();
-    database = DurableDatabase.create(server);
+    database = DurableDatabase.fresh(server);
     ApplicationSchema.create(database);
   }
 

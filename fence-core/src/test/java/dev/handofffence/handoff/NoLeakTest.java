@@ -71,7 +71,7 @@ class NoLeakTest extends HandoffFixture {
     ENDPOINT_IS_WRONG(FenceException.class) {
       @Override
       void call(NoLeakTest test) throws Exception {
-        try (DurableDatabase other = DurableDatabase.create();
+        try (DurableDatabase other = DurableDatabase.fresh();
             CallerSession session = CallerSession.open(other)) {
           test.work.handOff(session.connection(), (tx, token) -> true, CancellationToken.none());
         }

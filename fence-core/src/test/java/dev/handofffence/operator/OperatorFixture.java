@@ -22,7 +22,11 @@ import java.util.UUID;
  */
 public class OperatorFixture implements AutoCloseable {
 
-  public final Store store = new Store();
+  public final Store store;
+
+  public OperatorFixture(String... setup) {
+    store = new Store(setup);
+  }
 
   /** A point in a job's lifecycle at which a test can start. */
   public enum Stage {

@@ -64,7 +64,7 @@ class ScheduleTest {
 
   @AfterEach
   void checkHistory() throws SQLException {
-    assertThat(HistoryChecker.check(store.database.superuser())).isEmpty();
+    assertThat(HistoryChecker.check(store.database.superuserPool())).isEmpty();
   }
 
   @Test

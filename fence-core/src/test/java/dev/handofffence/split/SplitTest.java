@@ -25,13 +25,14 @@ import java.util.Map;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Splits a store by copying its database, both as documented and with the likely mistakes. */
 class SplitTest {
 
   private final PostgresServer server = PostgresServer.shared();
-  @AutoClose private final DurableDatabase database = DurableDatabase.create();
+  @AutoClose private final DurableDatabase database = DurableDatabase.fresh();
   private final DataSource original = server.superuser(database.name());
   private final String copyName = database.name() + "_copy";
   private final Tenants tenants = new Tenants();
@@ -42,6 +43,7 @@ class SplitTest {
   }
 
   @Test
+  @Tag("slow")
   void documentedProcedure_sendsEachEffectOnce() {
     SplitProcedure.verify(original, this::copy);
   }

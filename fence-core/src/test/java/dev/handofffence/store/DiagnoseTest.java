@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -60,6 +61,7 @@ class DiagnoseTest {
           GRANT TRUNCATE ON durable.dispatch TO PUBLIC         | does not need: TRUNCATE on dispatch.
           REVOKE EXECUTE ON FUNCTION durable.scope_key FROM %s | lacks runtime privileges: EXECUTE on scope_key.
           """)
+  @Tag("slow")
   void alteredRole_isReported(String change, String expected) {
     try (TestRole role = newRuntimeRole()) {
       database.execute(change.formatted(role.name()));

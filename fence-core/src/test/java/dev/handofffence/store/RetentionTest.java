@@ -57,7 +57,7 @@ class RetentionTest {
   private static final WorkContract<String, String> CONTRACT =
       OperatorFixture.testContract(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF);
 
-  @AutoClose private final OperatorFixture fixture = new OperatorFixture();
+  @AutoClose private final OperatorFixture fixture = new OperatorFixture(DatabaseClock.STOPPED);
   private final String scope = Store.newScope();
   private final WorkStore retention =
       WorkStore.of(fixture.store.database.pool(DurableDatabase.RETENTION));

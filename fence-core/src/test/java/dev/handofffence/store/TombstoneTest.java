@@ -33,7 +33,7 @@ class TombstoneTest {
   private static final WorkContract<String, String> CHARGE =
       OperatorFixture.testContract(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF);
 
-  @AutoClose private final OperatorFixture fixture = new OperatorFixture();
+  @AutoClose private final OperatorFixture fixture = new OperatorFixture(DatabaseClock.STOPPED);
   private final DatabaseClock clock = DatabaseClock.stop(fixture.store.database);
   private final WorkQueue queue = fixture.store.queue().scope(Store.SCOPE);
 

@@ -13,6 +13,7 @@ import dev.handofffence.Schedule;
 import dev.handofffence.WorkContract;
 import dev.handofffence.fixture.Application;
 import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FlowTarget;
@@ -304,7 +305,9 @@ class DeclarationsTest {
   }
 
   private List<String> findings() {
-    return WorkStore.of(store.database.operator()).diagnose(Duration.ofHours(1)).stream()
+    return WorkStore.of(store.database.pool(DurableDatabase.OPERATOR))
+        .diagnose(Duration.ofHours(1))
+        .stream()
         .map(WorkStore.Finding::message)
         .toList();
   }

@@ -36,7 +36,7 @@ class RunOnceFenceTest {
 
   @BeforeAll
   static void open() {
-    store = new Store();
+    store = new Store(ApplicationSchema.TABLES);
     application = ApplicationSchema.create(store.database);
   }
 

@@ -29,6 +29,7 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -93,6 +94,7 @@ class SelfHealingTest {
         "SET ROLE " + DurableDatabase.RETENTION,
         "SET default_transaction_isolation = serializable"
       })
+  @Tag("slow")
   void poolOfUselessSessions_isReplaced(String statement) throws SQLException {
     try (HikariDataSource pool = pool()) {
       WorkQueue queue = WorkQueue.of(pool);

@@ -52,7 +52,7 @@ class WorkerRestartTest {
           .leaseDuration(Duration.ofSeconds(2));
 
   @AutoClose private final PostgresServer server = PostgresServer.startDurable();
-  private final DurableDatabase database = DurableDatabase.create(server);
+  private final DurableDatabase database = DurableDatabase.fresh(server);
 
   /**
    * The effects that the simulated provider has carried out. The provider deduplicates requests by

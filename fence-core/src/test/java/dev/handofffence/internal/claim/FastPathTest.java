@@ -15,6 +15,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -62,6 +63,7 @@ class FastPathTest {
 
   @ParameterizedTest
   @MethodSource("contracts")
+  @Tag("slow")
   void success_leavesTheSameRowsOnBothPaths(ProviderSafety safety, Callback callback)
       throws SQLException {
     WorkContract<String, String> contract = Store.testContract(safety);

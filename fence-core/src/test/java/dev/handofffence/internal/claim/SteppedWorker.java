@@ -41,7 +41,7 @@ final class SteppedWorker implements AutoCloseable {
   SteppedWorker(Store store, StoreIdentity identity) throws SQLException {
     this.store = store;
     this.leases = Internals.leases(store, identity, id);
-    this.connection = store.database.runtime().getConnection();
+    this.connection = store.runtime().getConnection();
   }
 
   /** Claims the due jobs in the partition of the given job. */

@@ -43,7 +43,7 @@ class EnqueueSqlTest {
       WorkContract.of(
           "receipts.send", PayloadCodecs.text(), PayloadCodecs.text(), ProviderSafety.IDEMPOTENT);
 
-  @AutoClose private final DurableDatabase database = DurableDatabase.create();
+  @AutoClose private final DurableDatabase database = DurableDatabase.fresh();
   private final PageReads pageReads = new PageReads(database);
   private final RequestEncoder encoder = new RequestEncoder(UUID.randomUUID(), 1024);
 

@@ -19,7 +19,7 @@ class StoreConnectionTest {
    */
   @Test
   void deadIdleConnection_isReplacedBeforeUse() throws SQLException {
-    try (DurableDatabase database = DurableDatabase.create();
+    try (DurableDatabase database = DurableDatabase.fresh();
         StoreConnection connection = new StoreConnection(database.runtime(), now::get)) {
       int first = backendPid(connection);
       database.execute("SELECT pg_terminate_backend(" + first + ", 300000)");
@@ -33,7 +33,7 @@ class StoreConnectionTest {
 
   @Test
   void liveIdleConnection_isKept() throws SQLException {
-    try (DurableDatabase database = DurableDatabase.create();
+    try (DurableDatabase database = DurableDatabase.fresh();
         StoreConnection connection = new StoreConnection(database.runtime(), now::get)) {
       int first = backendPid(connection);
       now.addAndGet(TimeUnit.MINUTES.toNanos(2));

@@ -18,9 +18,11 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks what must hold after every step of a random sequence of causes (protocol section 5). */
+@Tag("slow")
 class TransitionPropertiesTest {
   private static final int SEQUENCES = Integer.getInteger("fence.test.sequences", 1_000);
   private static final int STEPS = 30;

@@ -64,6 +64,7 @@ class ProtocolTest {
 
   @ParameterizedTest
   @MethodSource("small")
+  @Tag("slow")
   void everyInvariant_holds(Setup setup) {
     Result result = new Search(setup, EnumSet.allOf(Rule.class)).run(Integer.MAX_VALUE);
 

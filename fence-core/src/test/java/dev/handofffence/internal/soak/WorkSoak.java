@@ -42,7 +42,7 @@ class WorkSoak {
   void history_isValidAfterFaults() throws Exception {
     report("seed " + seed + ", " + duration + "; repeat with -Dsoak.seed=" + seed);
     try (PostgresServer server = PostgresServer.startDurable();
-        DurableDatabase database = DurableDatabase.create(server)) {
+        DurableDatabase database = DurableDatabase.fresh(server)) {
       try (SoakContext context = new SoakContext(database);
           Fleet fleet = new Fleet(context, server, seed)) {
         Traffic traffic = new Traffic(context, seed);

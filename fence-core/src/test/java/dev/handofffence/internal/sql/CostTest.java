@@ -47,7 +47,7 @@ class CostTest {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
-  @AutoClose private final Store store = new Store();
+  @AutoClose private final Store store = Store.fresh();
 
   private final PageReads reads = new PageReads(store.database);
   private final WorkContract<String, String> contract =

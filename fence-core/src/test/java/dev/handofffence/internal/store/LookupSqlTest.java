@@ -21,7 +21,7 @@ class LookupSqlTest {
   private static final WorkContract<String, String> SEND =
       WorkContract.of("send", String.class, String.class, ProviderSafety.IDEMPOTENT);
 
-  @AutoClose private final DurableDatabase database = DurableDatabase.create();
+  @AutoClose private final DurableDatabase database = DurableDatabase.fresh();
   private final PageReads pageReads = new PageReads(database);
 
   /** Lookups must stay efficient with stale planner statistics. */

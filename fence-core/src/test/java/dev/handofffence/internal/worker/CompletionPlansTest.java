@@ -29,7 +29,7 @@ class CompletionPlansTest {
 
   private static final int BATCH = 10;
 
-  @AutoClose private final Store store = new Store();
+  @AutoClose private final Store store = Store.fresh();
   private final WorkContract<String, String> contract =
       Store.testContract(ProviderSafety.IDEMPOTENT);
 

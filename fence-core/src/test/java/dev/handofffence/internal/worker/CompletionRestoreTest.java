@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 class CompletionRestoreTest {
 
   @AutoClose private final PostgresServer server = PostgresServer.startDurable();
-  private final DurableDatabase database = DurableDatabase.create(server);
+  private final DurableDatabase database = DurableDatabase.fresh(server);
   private final WorkContract<String, String> contract =
       Store.testContract(ProviderSafety.IDEMPOTENT);
 

@@ -224,6 +224,24 @@ public final class PostgresServer implements AutoCloseable {
     return create(source);
   }
 
+  /**
+   * Creates a role that may log in, unless it exists. Another test may have created it, because all
+   * databases on a server share their roles.
+   *
+   * @param role the name of the role
+   * @param password the role's password
+   */
+  public void createRole(String role, String password) {
+    execute(
+        """
+        DO $$ BEGIN
+          CREATE ROLE %s LOGIN PASSWORD '%s';
+        EXCEPTION WHEN duplicate_object OR unique_violation THEN NULL;
+        END $$
+        """
+            .formatted(role, password));
+  }
+
   private String create(String template) {
     String name = prefix + ++databaseCount;
     executeWhenUnused(

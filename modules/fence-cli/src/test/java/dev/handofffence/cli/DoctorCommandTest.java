@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -63,6 +64,7 @@ class DoctorCommandTest {
           REVOKE SELECT ON durable.contract FROM %p_runtime                                | lacks runtime privileges             | migrate
           GRANT DELETE ON durable.work TO %p_operator                                      | does not need: DELETE on work        | migrate
           """)
+  @Tag("slow")
   void misconfiguration_isReportedWithAWorkingFix(
       String misconfiguration, String expectedMessage, String fix) throws IOException {
     SHELL.sql(misconfiguration);

@@ -13,12 +13,12 @@ import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
-import dev.handofffence.testing.PostgresServer;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests how the CLI shows effects, and that it changes them only when it is asked to. */
@@ -27,7 +27,7 @@ class EffectCommandsTest {
   private static final WorkContract<String, String> CHARGE =
       WorkContract.of("charge-card", String.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
 
-  @AutoClose private final Shell shell = new Shell();
+  @AutoClose private final Shell shell = Shell.initialized();
   private WorkQueue queue;
 
   private record Charge(WorkContract<String, String> contract, WorkExit<String> exit)
@@ -40,8 +40,7 @@ class EffectCommandsTest {
 
   @BeforeEach
   void init() {
-    assertThat(shell.fence("init", "--single-role").exit()).isZero();
-    queue = WorkQueue.of(PostgresServer.shared().superuser(shell.database));
+    queue = WorkQueue.of(shell.dataSource());
   }
 
   @Test
@@ -58,6 +57,7 @@ class EffectCommandsTest {
   }
 
   @Test
+  @Tag("slow")
   void noFilterKeyOrId_retriesACanceledOrRejectedJob() {
     createCanceledAndRejectedJobs();
 

@@ -20,7 +20,6 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.console.ConsoleServer;
 import dev.handofffence.console.ConsoleUser;
 import dev.handofffence.console.FenceConsole;
-import dev.handofffence.testing.PostgresServer;
 import dev.handofffence.worker.Worker;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -45,7 +44,7 @@ class EncryptCommandTest {
   private static final WorkContract<String, String> CHARGE =
       WorkContract.of("charge-card", String.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
 
-  @AutoClose private final Shell shell = new Shell();
+  @AutoClose private final Shell shell = Shell.initialized();
 
   @Test
   void encryptedData_isShownOnlyWithTheKeys(@TempDir Path directory) throws Exception {
@@ -56,8 +55,7 @@ class EncryptCommandTest {
     Map<String, String> withKeys = shell.environment();
     withKeys.putAll(
         Map.of("FENCE_DATA_KEYS", data.toString(), "FENCE_DIGEST_KEY", digest.toString()));
-    shell.fence("init", "--single-role");
-    DataSource database = PostgresServer.shared().superuser(shell.database);
+    DataSource database = shell.dataSource();
     WorkQueue queue = WorkQueue.of(database);
     UUID id = queue.enqueueAndCommit(CHARGE.request("order-1", "secret-payload")).workId();
     Worker.builder(queue)

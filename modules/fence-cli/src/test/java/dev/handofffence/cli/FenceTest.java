@@ -68,14 +68,14 @@ class FenceTest {
   }
 
   private static void enqueueAndRun(String key, String payload) {
-    WorkQueue queue = WorkQueue.of(PostgresServer.shared().superuser(SHELL.database));
+    WorkQueue queue = WorkQueue.of(SHELL.dataSource());
     queue.enqueueAndCommit(CHARGE.request(key, payload));
     Worker.builder(queue).register(new Charge()).runOnce(10, Duration.ofMinutes(5));
   }
 
   @Test
   void keyInTwoScopes_requiresAScope() {
-    WorkQueue queue = WorkQueue.of(PostgresServer.shared().superuser(SHELL.database));
+    WorkQueue queue = WorkQueue.of(SHELL.dataSource());
     queue.scope("acme").enqueueAndCommit(CHARGE.request("order-9", "a note"));
     queue.scope("globex").enqueueAndCommit(CHARGE.request("order-9", "a note"));
 
@@ -92,8 +92,7 @@ class FenceTest {
 
   @Test
   void jobEnqueuedDuringTheConfirmationPrompt_isNotChanged() {
-    WorkQueue queue =
-        WorkQueue.of(PostgresServer.shared().superuser(SHELL.database)).scope("prompt");
+    WorkQueue queue = WorkQueue.of(SHELL.dataSource()).scope("prompt");
     queue.enqueueAndCommit(CHARGE.request("previewed", "a note"));
     UnaryOperator<String> terminal =
         prompt -> {
@@ -114,7 +113,7 @@ class FenceTest {
 
   @Test
   void keyOfTwoContracts_requiresAContract() {
-    WorkQueue queue = WorkQueue.of(PostgresServer.shared().superuser(SHELL.database)).scope("acme");
+    WorkQueue queue = WorkQueue.of(SHELL.dataSource()).scope("acme");
     List<String> contracts = List.of("invoice", "receipt");
     for (String name : contracts) {
       queue.enqueueAndCommit(
@@ -151,7 +150,7 @@ class FenceTest {
 
   @Test
   void failingCallback_isListedExplainedAndRetried() {
-    WorkQueue queue = WorkQueue.of(PostgresServer.shared().superuser(SHELL.database));
+    WorkQueue queue = WorkQueue.of(SHELL.dataSource());
     queue.enqueueAndCommit(new Receipt().contract().request("mail-1", "a note"));
     Worker.builder(queue).register(new Receipt()).runOnce(10, Duration.ofMinutes(5));
 
@@ -167,7 +166,7 @@ class FenceTest {
 
   @Test
   void flowCommands_pauseExplainLimitAndResume() {
-    WorkQueue.of(PostgresServer.shared().superuser(SHELL.database))
+    WorkQueue.of(SHELL.dataSource())
         .enqueueAndCommit(
             WorkContract.of("sms", String.class, Void.class, ProviderSafety.IDEMPOTENT)
                 .request("sms-1", "hello"));
@@ -292,7 +291,7 @@ class FenceTest {
 
   @Test
   void scope_isDisabledOnlyAfterConfirmation() {
-    WorkQueue.of(PostgresServer.shared().superuser(SHELL.database))
+    WorkQueue.of(SHELL.dataSource())
         .scope("closing")
         .enqueueAndCommit(CHARGE.request("order-30", "a note"));
     String disable = "scopes disable closing --reason closed";
@@ -315,7 +314,7 @@ class FenceTest {
 
   @Test
   void scopes_areMarkedAsMovedOnlyAfterConfirmation() {
-    WorkQueue queue = WorkQueue.of(PostgresServer.shared().superuser(SHELL.database));
+    WorkQueue queue = WorkQueue.of(SHELL.dataSource());
     for (String scope : List.of("east", "west")) {
       queue.scope(scope).enqueueAndCommit(CHARGE.request("order-31", "a note"));
     }
@@ -456,7 +455,7 @@ class FenceTest {
   void init_acceptsAStoreMigratedWithPlainFlyway() {
     try (Shell shell = new Shell()) {
       Flyway.configure()
-          .dataSource(PostgresServer.shared().superuser(shell.database))
+          .dataSource(shell.dataSource())
           .locations("classpath:durable/migration")
           .load()
           .migrate();
@@ -481,7 +480,7 @@ class FenceTest {
   @Test
   void scheduleCommands_listPauseResumeAndDelete() {
     var contract = WorkContract.of("digest", String.class, Void.class, ProviderSafety.IDEMPOTENT);
-    WorkQueue.of(PostgresServer.shared().superuser(SHELL.database))
+    WorkQueue.of(SHELL.dataSource())
         .schedule(Schedule.every(Duration.ofDays(7), contract.request("weekly", "hello")));
     Function<String, Shell.Result> change =
         verb -> SHELL.fence("schedule", verb, "weekly", "--reason", "test");

@@ -11,7 +11,6 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
-import dev.handofffence.testing.PostgresServer;
 import dev.handofffence.worker.Worker;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -41,7 +40,7 @@ class ReconcileCommandTest {
       WorkContract.of("charge-card", String.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
   private static final String PERIOD = "--from 2020-01-01T00:00:00Z --to 9999-01-01T00:00:00Z";
 
-  @AutoClose private final Shell shell = new Shell();
+  @AutoClose private final Shell shell = Shell.initialized();
   @TempDir Path folder;
   private WorkQueue queue;
   private UUID ambiguous;
@@ -56,8 +55,7 @@ class ReconcileCommandTest {
 
   @BeforeEach
   void init() {
-    assertThat(shell.fence("init", "--single-role").exit()).isZero();
-    queue = WorkQueue.of(PostgresServer.shared().superuser(shell.database));
+    queue = WorkQueue.of(shell.dataSource());
     queue.enqueueAndCommit(
         CHARGE.request("café", "secret").description("secret").label("customer", "secret"));
     Worker.builder(queue).register(new Timeout(CHARGE)).runOnce(1, Duration.ofMinutes(5));

@@ -6,14 +6,15 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
-import dev.handofffence.testing.PostgresServer;
 import java.sql.Connection;
 import java.sql.Statement;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs every command of docs/recovery.md, in the order of the page. */
+@Tag("slow")
 class RunbookTest {
 
   private static final WorkContract<String, String> CHARGE =
@@ -47,6 +48,6 @@ class RunbookTest {
   }
 
   private WorkQueue queue() {
-    return WorkQueue.of(PostgresServer.shared().superuser(shell.database));
+    return WorkQueue.of(shell.dataSource());
   }
 }

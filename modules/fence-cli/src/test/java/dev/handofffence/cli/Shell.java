@@ -1,6 +1,9 @@
 package dev.handofffence.cli;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.handofffence.testing.PostgresServer;
+import dev.handofffence.testing.ReusableDatabase;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.sql.Connection;
@@ -10,11 +13,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
+import javax.sql.DataSource;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
  * A test fixture that runs CLI commands in the current JVM. Each instance has its own database and
- * roles, which {@link #close} drops.
+ * roles until {@link #close} is called.
  */
 final class Shell implements AutoCloseable {
 
@@ -26,7 +30,28 @@ final class Shell implements AutoCloseable {
    */
   final String prefix = "cli_" + UUID.randomUUID().toString().substring(0, 8);
 
-  final String database = PostgresServer.shared().createDatabase();
+  final String database;
+
+  private final ReusableDatabase reusable;
+
+  /** Creates a shell for an empty database. */
+  Shell() {
+    this(ReusableDatabase.fresh(PostgresServer.shared(), "empty", superuser -> {}));
+  }
+
+  private Shell(ReusableDatabase reusable) {
+    this.reusable = reusable;
+    this.database = reusable.name();
+  }
+
+  /** Creates a shell for a database in which {@code init --single-role} has run. */
+  static Shell initialized() {
+    return new Shell(
+        ReusableDatabase.acquire(
+            "single role",
+            superuser ->
+                assertThat(run(environment(superuser), "init", "--single-role").exit()).isZero()));
+  }
 
   /** A command's exit code, standard output and standard error. */
   record Result(int exit, String out, String err) {}
@@ -40,12 +65,16 @@ final class Shell implements AutoCloseable {
    * Returns the environment variables that make the CLI connect to this database as a superuser.
    */
   Map<String, String> environment() {
-    PGSimpleDataSource superuser = (PGSimpleDataSource) PostgresServer.shared().superuser(database);
+    return environment(PostgresServer.shared().superuser(database));
+  }
+
+  private static Map<String, String> environment(DataSource source) {
+    PGSimpleDataSource superuser = (PGSimpleDataSource) source;
     Map<String, String> environment = new HashMap<>();
     environment.put("PGHOST", superuser.getServerNames()[0]);
     environment.put("PGPORT", String.valueOf(superuser.getPortNumbers()[0]));
     environment.put("PGUSER", superuser.getUser());
-    environment.put("PGDATABASE", database);
+    environment.put("PGDATABASE", superuser.getDatabaseName());
     if (superuser.getPassword() != null) {
       environment.put("PGPASSWORD", superuser.getPassword());
     }
@@ -79,6 +108,11 @@ final class Shell implements AutoCloseable {
     return fence("init", "--prefix", prefix);
   }
 
+  /** Returns a connection pool for the superuser. */
+  DataSource dataSource() {
+    return reusable.superuserPool();
+  }
+
   Connection connect() throws SQLException {
     return PostgresServer.shared().superuser(database).getConnection();
   }
@@ -95,11 +129,8 @@ final class Shell implements AutoCloseable {
 
   @Override
   public void close() {
-    PostgresServer.shared().dropDatabase(database);
-    // Dropping the roles requires a connection, and the test's database no longer exists.
-    String temporaryDatabase = PostgresServer.shared().createDatabase();
-    try (Connection connection =
-            PostgresServer.shared().superuser(temporaryDatabase).getConnection();
+    reusable.release();
+    try (Connection connection = PostgresServer.shared().superuser("postgres").getConnection();
         var statement = connection.createStatement()) {
       for (String role : ROLES) {
         statement.execute("DROP ROLE IF EXISTS " + prefix + "_" + role);
@@ -107,6 +138,5 @@ final class Shell implements AutoCloseable {
     } catch (SQLException e) {
       throw new IllegalStateException(e);
     }
-    PostgresServer.shared().dropDatabase(temporaryDatabase);
   }
 }

@@ -8,7 +8,6 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
-import dev.handofffence.testing.PostgresServer;
 import dev.handofffence.worker.Worker;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -46,7 +45,7 @@ class StatsCommandTest {
   @Test
   void stats_showsTheTrendAndListsErrorsBeforeDeclines() throws SQLException {
     shell.init();
-    DataSource database = PostgresServer.shared().superuser(shell.database);
+    DataSource database = shell.dataSource();
     WorkQueue queue = WorkQueue.of(database);
     WorkContract<String, String> contract =
         WorkContract.of("charge-card", String.class, String.class, ProviderSafety.PROVIDER_KEYED);

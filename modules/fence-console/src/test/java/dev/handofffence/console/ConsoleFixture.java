@@ -4,7 +4,6 @@ import static dev.handofffence.WorkExit.ambiguous;
 import static dev.handofffence.WorkExit.failedWithoutEffect;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
@@ -15,6 +14,7 @@ import dev.handofffence.console.ConsoleUser.Permission;
 import dev.handofffence.store.DatabaseRoles;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.testing.PostgresServer;
+import dev.handofffence.testing.ReusableDatabase;
 import dev.handofffence.worker.Worker;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -35,7 +35,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
@@ -58,7 +57,6 @@ final class ConsoleFixture implements AutoCloseable {
   /** The URL path under which the console is served. */
   static final String BASE = "/admin/fence";
 
-  private static final int MAX_POOL_SIZE = 50;
   private static final String PASSWORD = "only-for-tests";
   private static final List<String> ROLE_SUFFIXES =
       List.of("runtime", "dispatcher", "operator", "viewer");
@@ -67,10 +65,9 @@ final class ConsoleFixture implements AutoCloseable {
       Pattern.compile("<input type=\"hidden\" name=\"([^\"]*)\" value=\"([^\"]*)\">");
 
   private final PostgresServer server = PostgresServer.shared();
-  private final String prefix = "con_" + UUID.randomUUID().toString().substring(0, 8);
-  final String database = server.createDatabase();
+  private final ReusableDatabase reusable;
+  final String database;
   private final HttpClient httpClient = HttpClient.newHttpClient();
-  private final Map<String, HikariDataSource> poolsByRole = new ConcurrentHashMap<>();
   private final boolean pooled;
   private final ConsoleServer console;
 
@@ -90,14 +87,25 @@ final class ConsoleFixture implements AutoCloseable {
 
   private ConsoleFixture(boolean pooled) {
     this.pooled = pooled;
-    ROLE_SUFFIXES.forEach(
-        suffix -> sql("CREATE ROLE %s_%s LOGIN PASSWORD '%s'".formatted(prefix, suffix, PASSWORD)));
-    WorkStore.of(server.superuser(database))
-        .roles(
-            DatabaseRoles.of(prefix + "_runtime", prefix + "_dispatcher", prefix + "_operator")
-                .viewer(prefix + "_viewer"))
-        .deploy();
+    reusable =
+        pooled
+            ? ReusableDatabase.acquire("console", ConsoleFixture::deploy)
+            : ReusableDatabase.fresh(server, "console", ConsoleFixture::deploy);
+    database = reusable.name();
     console = serve(dataSource("operator"));
+  }
+
+  private static void deploy(DataSource superuser) {
+    ROLE_SUFFIXES.forEach(suffix -> PostgresServer.shared().createRole(role(suffix), PASSWORD));
+    WorkStore.of(superuser)
+        .roles(
+            DatabaseRoles.of(role("runtime"), role("dispatcher"), role("operator"))
+                .viewer(role("viewer")))
+        .deploy();
+  }
+
+  private static String role(String suffix) {
+    return "fence_console_" + suffix;
   }
 
   private ConsoleServer serve(DataSource operator) {
@@ -130,31 +138,9 @@ final class ConsoleFixture implements AutoCloseable {
   }
 
   DataSource dataSource(String suffix) {
-    return poolIfEnabled(suffix, server.dataSource(database, prefix + "_" + suffix, PASSWORD));
-  }
-
-  private DataSource poolIfEnabled(String role, DataSource source) {
-    return pooled ? poolsByRole.computeIfAbsent(role, unused -> newPool(source)) : source;
-  }
-
-  private static HikariDataSource newPool(DataSource source) {
-    HikariDataSource pool = new HikariDataSource();
-    pool.setDataSource(source);
-    pool.setMinimumIdle(0);
-    pool.setMaximumPoolSize(MAX_POOL_SIZE);
-    pool.setConnectionTimeout(TIMEOUT.toMillis());
-    pool.setInitializationFailTimeout(-1); // skips the initial test connection
-    return pool;
-  }
-
-  /**
-   * Waits until all of a pool's connections have been returned, and closes the pool. If a
-   * connection has leaked, the wait times out and the test fails.
-   */
-  private static void closeWhenIdle(HikariDataSource pool) {
-    try (pool) {
-      await(() -> !pool.isRunning() || pool.getHikariPoolMXBean().getActiveConnections() == 0);
-    }
+    return pooled
+        ? reusable.pool(role(suffix), PASSWORD)
+        : server.dataSource(database, role(suffix), PASSWORD);
   }
 
   /** Enqueues a job and runs it to an ambiguous outcome. */
@@ -182,7 +168,7 @@ final class ConsoleFixture implements AutoCloseable {
   }
 
   WorkQueue queue() {
-    return WorkQueue.of(poolIfEnabled("superuser", server.superuser(database)));
+    return WorkQueue.of(pooled ? reusable.superuserPool() : server.superuser(database));
   }
 
   /** Runs up to ten of the contract's due jobs with an executor that returns the given exit. */
@@ -396,8 +382,8 @@ final class ConsoleFixture implements AutoCloseable {
 
   String operatorUrl() {
     String url = server.jdbcUrl(database);
-    return "%s%suser=%s_operator&password=%s"
-        .formatted(url, url.contains("?") ? "&" : "?", prefix, PASSWORD);
+    return "%s%suser=%s&password=%s"
+        .formatted(url, url.contains("?") ? "&" : "?", role("operator"), PASSWORD);
   }
 
   Connection connect() throws SQLException {
@@ -454,15 +440,6 @@ final class ConsoleFixture implements AutoCloseable {
   @Override
   public void close() {
     console.close();
-    poolsByRole.values().forEach(ConsoleFixture::closeWhenIdle);
-    sql("DROP OWNED BY " + roles());
-    sql("DROP ROLE " + roles());
-    server.dropDatabase(database);
-  }
-
-  private String roles() {
-    return ROLE_SUFFIXES.stream()
-        .map(suffix -> prefix + "_" + suffix)
-        .collect(Collectors.joining(", "));
+    reusable.release();
   }
 }

@@ -4,6 +4,7 @@ import dev.handofffence.WorkContext;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.testing.PostgresServer;
+import dev.handofffence.testing.ReusableDatabase;
 import javax.sql.DataSource;
 import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
@@ -13,21 +14,19 @@ import org.jooq.impl.DSL;
 final class Shop implements AutoCloseable {
 
   private final PostgresServer server = PostgresServer.shared();
-  private final String name = server.createDatabase();
+  private final ReusableDatabase reusable =
+      ReusableDatabase.acquire(
+          "shop",
+          superuser -> WorkStore.of(superuser).deploy(),
+          "CREATE TABLE orders (name text PRIMARY KEY)");
 
-  final DataSource database = server.superuser(name);
+  final DataSource database = reusable.superuserPool();
   final DSLContext db = DSL.using(database, SQLDialect.POSTGRES);
-  final WorkQueue queue;
-
-  Shop() {
-    WorkStore.of(database).deploy();
-    db.execute("CREATE TABLE orders (name text PRIMARY KEY)");
-    queue = WorkQueue.of(database);
-  }
+  final WorkQueue queue = WorkQueue.of(database);
 
   /** Returns a JDBC URL with the credentials, for another process. */
   String url() {
-    return server.superuserUrl().replaceFirst("/[^/?]*[?]", "/" + name + "?");
+    return server.superuserUrl().replaceFirst("/[^/?]*[?]", "/" + reusable.name() + "?");
   }
 
   void authorize(String order) {
@@ -44,6 +43,6 @@ final class Shop implements AutoCloseable {
 
   @Override
   public void close() {
-    server.dropDatabase(name);
+    reusable.release();
   }
 }

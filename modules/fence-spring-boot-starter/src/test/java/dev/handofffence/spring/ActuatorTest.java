@@ -59,7 +59,7 @@ class ActuatorTest {
 
   private static final Pattern LABEL = Pattern.compile("(\\w+)=\"");
 
-  private static final TestDatabase DATABASE = TestDatabase.create();
+  private static final TestDatabase DATABASE = TestDatabase.deployed();
   private static ConfigurableApplicationContext application;
 
   @BeforeAll

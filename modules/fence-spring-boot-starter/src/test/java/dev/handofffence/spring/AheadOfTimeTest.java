@@ -86,8 +86,7 @@ class AheadOfTimeTest {
 
   private static ConfigurableApplicationContext start(
       Map<String, Object> atBuildTime, Map<String, Object> atRunTime) {
-    TestDatabase database = TestDatabase.create();
-    database.deployStore();
+    TestDatabase database = TestDatabase.deployed();
     SpringApplication application = new SpringApplication(Application.class, StripeJob.class);
     application.addInitializers(
         context -> {

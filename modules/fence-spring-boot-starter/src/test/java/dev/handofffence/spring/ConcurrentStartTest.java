@@ -22,7 +22,7 @@ class ConcurrentStartTest {
   @Test
   void emptyDatabase_bothInstancesStart() {
     for (int round = 0; round < ROUNDS; round++) {
-      TestDatabase database = TestDatabase.create();
+      TestDatabase database = TestDatabase.empty();
       CyclicBarrier barrier = new CyclicBarrier(2);
       List<CompletableFuture<ConfigurableApplicationContext>> instances =
           Stream.of(1, 2)

@@ -67,7 +67,7 @@ class DefinitionBeanTest {
 
   private static AnnotationConfigApplicationContext start(Class<?> beans) {
     return SmallContext.start(
-        TestDatabase.create(),
+        TestDatabase.deployed(),
         Map.of("fence.schema.mode", "deploy"),
         SmallContext.OneDatabase.class,
         beans);

@@ -55,7 +55,7 @@ class EncryptionBeanTest {
   void bean_isUsedByTheQueueAndTheOperator() {
     try (var context =
         SmallContext.start(
-            TestDatabase.create(),
+            TestDatabase.deployed(),
             Map.of("fence.schema.mode", "deploy"),
             SmallContext.OneDatabase.class,
             Base64Keys.class)) {

@@ -63,7 +63,7 @@ class ErrorReportingTest {
   void mdcIsSetAndRestored_andErrorsAreRedacted() {
     try (var context =
         SmallContext.start(
-            TestDatabase.create(),
+            TestDatabase.deployed(),
             Map.of("fence.schema.mode", "deploy"),
             SmallContext.OneDatabase.class,
             Redaction.class)) {

@@ -22,7 +22,7 @@ import org.springframework.transaction.annotation.Transactional;
 /** Checks that each configuration error fails startup with a suggested fix. */
 class FailureAnalysisTest {
 
-  private static final TestDatabase DATABASE = TestDatabase.create();
+  private static final TestDatabase DATABASE = TestDatabase.empty();
 
   private static final Map<String, Object> DEPLOY = Map.of("fence.schema.mode", "deploy");
 
@@ -38,7 +38,7 @@ class FailureAnalysisTest {
 
   @Test
   void missingSchema_suggestsDeployMode() {
-    TestDatabase empty = TestDatabase.create();
+    TestDatabase empty = TestDatabase.empty();
     FailureAnalysis analysis =
         analyze(
             catchThrowable(() -> SmallContext.start(empty, Map.of(), OneDatabase.class).close()));

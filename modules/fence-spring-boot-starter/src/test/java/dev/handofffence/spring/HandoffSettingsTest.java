@@ -65,7 +65,7 @@ class HandoffSettingsTest {
             "4m");
     try (var context =
         SmallContext.start(
-            TestDatabase.create(),
+            TestDatabase.deployed(),
             properties,
             SmallContext.OneDatabase.class,
             RecordingExecutor.class)) {

@@ -80,7 +80,7 @@ class JpaCallbacksTest {
 
   @BeforeAll
   static void start() {
-    TestDatabase empty = TestDatabase.create();
+    TestDatabase empty = TestDatabase.empty();
     WorkStore.of(new SmallContext.OneDatabase().dataSource(empty)).deploy();
     context =
         SmallContext.start(

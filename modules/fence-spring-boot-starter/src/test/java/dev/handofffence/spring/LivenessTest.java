@@ -64,7 +64,7 @@ class LivenessTest {
   private static ConfigurableApplicationContext start(Class<?> beans) {
     return new SpringApplication(Application.class, beans)
         .run(
-            TestDatabase.create()
+            TestDatabase.deployed()
                 .settings(
                     "--server.port=0",
                     "--spring.flyway.enabled=false",

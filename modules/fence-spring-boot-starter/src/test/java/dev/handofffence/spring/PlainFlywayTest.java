@@ -20,7 +20,7 @@ class PlainFlywayTest {
   @ParameterizedTest
   @ValueSource(strings = {"check", "deploy"})
   void storeMigratedWithFlywayDefaults_runsJobs(String mode) {
-    TestDatabase database = TestDatabase.create();
+    TestDatabase database = TestDatabase.empty();
     Flyway.configure()
         .dataSource(
             PostgresServer.shared()

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -80,7 +81,7 @@ class ProviderBeansTest {
         var context =
             SpringApplication.run(
                 Jobs.class,
-                TestDatabase.create()
+                TestDatabase.deployed()
                     .settings(
                         "--fence.schema.mode=deploy",
                         "--spring.flyway.enabled=false",
@@ -114,7 +115,7 @@ class ProviderBeansTest {
   void disabledQueue_keepsTheProviderBeans() {
     try (var context =
         SmallContext.start(
-            TestDatabase.create(),
+            TestDatabase.deployed(),
             Map.of(
                 "fence.enabled",
                 "false",
@@ -142,8 +143,9 @@ class ProviderBeansTest {
   }
 
   @Test
+  @Tag("slow")
   void unsetWebhookSecret_failsStartupOnlyIfTheEndpointIsServed() {
-    TestDatabase database = TestDatabase.create();
+    TestDatabase database = TestDatabase.deployed();
     Consumer<Boolean> start =
         enabled ->
             SpringApplication.run(
@@ -170,9 +172,10 @@ class ProviderBeansTest {
     "--fence.stripe.account=acct_1, secret must be the signing secret",
     "--fence.stripe.timeout=5m, fence.stripe.account"
   })
+  @Tag("slow")
   void guessableSecretOrMissingAccount_failsStartup(String setting, String message) {
     String[] settings =
-        TestDatabase.create()
+        TestDatabase.deployed()
             .settings(
                 setting,
                 "--fence.schema.mode=deploy",

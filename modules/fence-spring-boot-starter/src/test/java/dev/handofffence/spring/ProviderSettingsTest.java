@@ -26,7 +26,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
  */
 class ProviderSettingsTest {
 
-  private final TestDatabase database = TestDatabase.create();
+  private final TestDatabase database = TestDatabase.deployed();
 
   static class Charge implements WorkExecutor<String, String> {
     @Override

@@ -21,7 +21,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 /** Tests that nothing irreversible begins before the application is ready. */
 class ReadinessTest {
 
-  private final TestDatabase database = TestDatabase.create();
+  private final TestDatabase database = TestDatabase.empty();
 
   @EnableAutoConfiguration
   static class Application {}

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 /** Tests the starter with separate owner, dispatcher, operator and retention roles. */
 class RestrictedRolesTest {
 
-  private static final TestDatabase DATABASE = TestDatabase.create();
+  private static final TestDatabase DATABASE = TestDatabase.empty();
 
   private static Map<String, Object> settings() {
     Map<String, Object> settings = new HashMap<>();

@@ -25,7 +25,7 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
  */
 class RoleConnectionsTest {
 
-  private static final TestDatabase DATABASE = TestDatabase.create();
+  private static final TestDatabase DATABASE = TestDatabase.empty();
   private static final String ROLE = "fence_spring_operator";
   private static final String URL =
       PostgresServer.shared().jdbcUrl(DATABASE.name()).replaceFirst("\\?.*", "");

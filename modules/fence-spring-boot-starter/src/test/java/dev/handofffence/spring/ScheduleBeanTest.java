@@ -30,7 +30,7 @@ class ScheduleBeanTest {
   void scheduleBeans_areDeclaredAndFired() {
     try (var context =
         SmallContext.start(
-            TestDatabase.create(),
+            TestDatabase.deployed(),
             Map.of("fence.schema.mode", "deploy"),
             SmallContext.OneDatabase.class,
             Ping.class,

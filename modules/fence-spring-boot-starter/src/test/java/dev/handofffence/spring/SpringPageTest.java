@@ -25,6 +25,7 @@ import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplication;
@@ -115,6 +116,7 @@ class SpringPageTest {
   }
 
   @Test
+  @Tag("slow")
   void consoleBehindAProxy_acceptsBearerTokens(@TempDir Path folder) throws Exception {
     extractFiles("console.md", folder);
     compile(folder.resolve("ConsoleSecurity.java"), folder);
@@ -128,7 +130,7 @@ class SpringPageTest {
                     StripeJob.class,
                     loader.loadClass("ConsoleSecurity"))
                 .run(
-                    TestDatabase.create()
+                    TestDatabase.empty()
                         .settings(
                             "--server.port=0",
                             "--server.forward-headers-strategy=framework",
@@ -229,7 +231,7 @@ class SpringPageTest {
   private static ConfigurableApplicationContext start(Path folder, ClassLoader loader)
       throws ReflectiveOperationException {
     Class<?> shop = loader.loadClass("shop.Shop");
-    TestDatabase database = TestDatabase.create();
+    TestDatabase database = TestDatabase.empty();
     return SpringApplication.run(
         shop,
         database.settings(

@@ -29,7 +29,7 @@ import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
  */
 class SpringTransactionsTest {
 
-  private static final TestDatabase DATABASE = TestDatabase.create();
+  private static final TestDatabase DATABASE = TestDatabase.deployed();
 
   private final DataSource source = new OneDatabase().dataSource(DATABASE);
   private final EntityManagerFactory entityManagerFactory = entityManagerFactory(source);

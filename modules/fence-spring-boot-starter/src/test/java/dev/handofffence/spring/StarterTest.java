@@ -27,7 +27,7 @@ import org.springframework.dao.DataIntegrityViolationException;
  */
 class StarterTest {
 
-  private static final TestDatabase DATABASE = TestDatabase.create();
+  private static final TestDatabase DATABASE = TestDatabase.empty();
   private static ConfigurableApplicationContext application;
 
   @BeforeAll

@@ -116,7 +116,7 @@ class TerminationTest {
 
   @Test
   void sendDuringShutdown_isRecorded() throws Exception {
-    TestDatabase database = TestDatabase.create();
+    TestDatabase database = TestDatabase.deployed();
     CountDownLatch sending = new CountDownLatch(1);
     CountDownLatch closing = new CountDownLatch(1);
     HttpServer provider = startProvider(sending, closing);

@@ -8,7 +8,7 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 
-/** An empty test database whose owner is not a superuser, as on a managed PostgreSQL service. */
+/** A test database whose owner is not a superuser, as on a managed PostgreSQL service. */
 record TestDatabase(String name) {
 
   static final String PASSWORD = "test";
@@ -19,31 +19,41 @@ record TestDatabase(String name) {
           "org.springframework.boot.autoconfigure.security.servlet.UserDetailsServiceAutoConfiguration",
           "org.springframework.boot.actuate.autoconfigure.security.servlet.ManagementWebSecurityAutoConfiguration");
 
-  static TestDatabase create() {
-    TestDatabase database = new TestDatabase(PostgresServer.shared().createDatabase());
-    database.createRole(database.username());
-    database.execute("alter database " + database.name + " owner to " + database.username());
+  private static final String USERNAME = "fence_spring_app";
+
+  static TestDatabase empty() {
+    return ownedByApplication(PostgresServer.shared().createDatabase());
+  }
+
+  /** Returns a database in which an earlier start of the application has deployed the store. */
+  static TestDatabase deployed() {
+    return ownedByApplication(
+        PostgresServer.shared()
+            .createDatabase(
+                "spring",
+                superuser -> {
+                  try (Connection connection = superuser.getConnection()) {
+                    ownedByApplication(connection.getCatalog()).deployStore();
+                  }
+                }));
+  }
+
+  private static TestDatabase ownedByApplication(String name) {
+    TestDatabase database = new TestDatabase(name);
+    database.createRole(USERNAME);
+    database.execute("alter database " + name + " owner to " + USERNAME);
     return database;
   }
 
   String username() {
-    return "fence_spring_app";
+    return USERNAME;
   }
 
-  /**
-   * Creates a role unless it exists. Another test may have created it, because all databases on a
-   * server share their roles.
-   */
   void createRole(String role) {
-    execute(
-        "do $$ begin create role "
-            + role
-            + " login password '"
-            + PASSWORD
-            + "'; exception when duplicate_object or unique_violation then null; end $$");
+    PostgresServer.shared().createRole(role, PASSWORD);
   }
 
-  void deployStore() {
+  private void deployStore() {
     WorkStore.of(PostgresServer.shared().dataSource(name, username(), PASSWORD)).deploy();
   }
 

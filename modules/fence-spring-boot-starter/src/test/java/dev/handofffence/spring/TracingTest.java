@@ -34,7 +34,7 @@ class TracingTest {
         Map.of("fence.schema.mode", "deploy", "fence.worker.enabled", false);
     try (var context =
         SmallContext.start(
-            TestDatabase.create(), settings, OneDatabase.class, Telemetry.class, Ping.class)) {
+            TestDatabase.deployed(), settings, OneDatabase.class, Telemetry.class, Ping.class)) {
       WorkQueue queue = context.getBean(WorkQueue.class);
       Span request =
           Span.wrap(

@@ -55,7 +55,7 @@ import org.springframework.transaction.support.TransactionTemplate;
  */
 class TransactionPhasesTest {
 
-  private static final TestDatabase DATABASE = TestDatabase.create();
+  private static final TestDatabase DATABASE = TestDatabase.deployed();
   private static final Map<Setup, AnnotationConfigApplicationContext> CONTEXTS =
       new EnumMap<>(Setup.class);
 

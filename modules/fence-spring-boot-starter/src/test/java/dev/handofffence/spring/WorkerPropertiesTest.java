@@ -162,7 +162,11 @@ class WorkerPropertiesTest {
         Map.of("fence.schema.mode", "deploy", "fence.worker.concurrency", 2);
     try (var context =
         SmallContext.start(
-            TestDatabase.create(), properties, OneDatabase.class, Ping.class, Customizers.class)) {
+            TestDatabase.deployed(),
+            properties,
+            OneDatabase.class,
+            Ping.class,
+            Customizers.class)) {
       assertThat(context.getBean(Worker.class).health().concurrency()).isEqualTo(6);
     }
   }
@@ -177,7 +181,7 @@ class WorkerPropertiesTest {
       })
   void unknownProperty_failsStartup(String key) {
     assertThatThrownBy(
-            () -> SmallContext.start(TestDatabase.create(), Map.of(key, "1"), OneDatabase.class))
+            () -> SmallContext.start(TestDatabase.deployed(), Map.of(key, "1"), OneDatabase.class))
         .rootCause()
         .isInstanceOf(UnboundConfigurationPropertiesException.class)
         .hasMessageContaining(key);
