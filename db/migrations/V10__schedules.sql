@@ -46,28 +46,38 @@ CREATE UNIQUE INDEX schedule_new_name_key ON durable.schedule (scope_key, new_na
 ALTER TABLE durable.schedule ALTER scope_key SET STATISTICS 0;
 
 COMMENT ON TABLE durable.schedule IS 'Recurring schedules and their next run.';
-COMMENT ON COLUMN durable.schedule.name IS 'The original name, with which the job keys begin. A renamed schedule also has a new_name.';
-COMMENT ON COLUMN durable.schedule.expression IS 'A calendar rule or a cron expression, or an ISO 8601 duration if zone is empty.';
+COMMENT ON COLUMN durable.schedule.name IS
+    'The original name, with which the job keys begin. A renamed schedule also has a new_name.';
+COMMENT ON COLUMN durable.schedule.expression IS
+    'A calendar rule or a cron expression, or an ISO 8601 duration if zone is empty.';
 COMMENT ON COLUMN durable.schedule.declaration IS
-    'The entry in worker.declarations that the definition came from. If it is set, only workers that declare the schedule fire it.';
-COMMENT ON COLUMN durable.schedule.changed_at IS 'When the timing last changed. The new timing applies only after this time.';
-COMMENT ON COLUMN durable.schedule.options IS 'The other settings of the request, such as its labels. Encrypted like the payload.';
+    'The entry in worker.declarations that the definition came from. '
+    'If it is set, only workers that declare the schedule fire it.';
+COMMENT ON COLUMN durable.schedule.changed_at IS
+    'When the timing last changed. The new timing applies only after this time.';
+COMMENT ON COLUMN durable.schedule.options IS
+    'The other settings of the request, such as its labels. Encrypted like the payload.';
 COMMENT ON COLUMN durable.schedule.key_seed IS
     'A digest of the payload with which the schedule was created. The provider keys of its runs are derived from it.';
 COMMENT ON COLUMN durable.schedule.redefined_at IS
-    'When the schedule was created, or last got another contract, payload or other job keys. A lost run from before may differ from its repetition.';
+    'When the schedule was created, or last got another contract, payload or other job keys. '
+    'A lost run from before may differ from its repetition.';
 COMMENT ON COLUMN durable.schedule.next_label IS
     'The period or planned time in the job key. It is stored because time zone data can differ between workers.';
-COMMENT ON COLUMN durable.schedule.due_at IS 'When a worker next evaluates the row. It is later than next_at after an error.';
+COMMENT ON COLUMN durable.schedule.due_at IS
+    'When a worker next evaluates the row. It is later than next_at after an error.';
 COMMENT ON COLUMN durable.schedule.clock_offset IS
     'How far the test kit has advanced the clock of this schedule. Zero in production.';
-COMMENT ON COLUMN durable.schedule.paused_at IS 'Runs between this time and resumed_at are skipped, even if no worker saw the pause.';
-COMMENT ON COLUMN durable.schedule.run_requested_at IS 'When an operator asked for a run that no worker has enqueued yet.';
+COMMENT ON COLUMN durable.schedule.paused_at IS
+    'Runs between this time and resumed_at are skipped, even if no worker saw the pause.';
+COMMENT ON COLUMN durable.schedule.run_requested_at IS
+    'When an operator asked for a run that no worker has enqueued yet.';
 COMMENT ON COLUMN durable.schedule.warning IS 'The last change or outage that may have added or dropped a run.';
 
 ALTER TABLE durable.schedule ENABLE ROW LEVEL SECURITY;
 CREATE POLICY scope_isolation ON durable.schedule
-    USING ((scope_key = ANY ((SELECT nullif(current_setting('durable.scopes', true), '')::bigint[])::bigint[])) IS TRUE);
+    USING ((scope_key = ANY ((SELECT nullif(current_setting('durable.scopes', true), '')::bigint[])::bigint[]))
+               IS TRUE);
 
 CREATE VIEW durable.schedule_queue AS
 SELECT r.scope_key, r.contract_name, r.contract_version, r.due_at,
@@ -75,21 +85,24 @@ SELECT r.scope_key, r.contract_name, r.contract_version, r.due_at,
 FROM durable.schedule r
 WHERE (SELECT s.disabled_at IS NULL AND s.moved_at IS NULL FROM durable.scope s WHERE s.scope_key = r.scope_key);
 
-COMMENT ON VIEW durable.schedule_queue IS 'The schedules of all active scopes, without application data. For the dispatcher.';
+COMMENT ON VIEW durable.schedule_queue IS
+    'The schedules of all active scopes, without application data. For the dispatcher.';
 
 CREATE VIEW durable.all_schedules AS
-SELECT s.scope_id, coalesce(r.new_name, r.name) AS name, r.contract_name, r.expression, r.zone, r.declaration IS NOT NULL AS declared,
-       r.paused, r.next_at,
+SELECT s.scope_id, coalesce(r.new_name, r.name) AS name, r.contract_name, r.expression, r.zone,
+       r.declaration IS NOT NULL AS declared, r.paused, r.next_at,
        NOT r.paused AND r.next_at < now() + r.clock_offset - interval '1 minute' AS overdue,
-       r.last_run_at, r.last_work_id, r.skipped_runs, r.last_skipped_at, r.error, r.warning, now() + r.clock_offset AS read_at
+       r.last_run_at, r.last_work_id, r.skipped_runs, r.last_skipped_at, r.error, r.warning,
+       now() + r.clock_offset AS read_at
 FROM durable.schedule r
          JOIN durable.scope s USING (scope_key)
 WHERE s.disabled_at IS NULL AND s.moved_at IS NULL;
 
 COMMENT ON VIEW durable.all_schedules IS 'The schedules of all active scopes, without payloads. For operators.';
 
--- Describes each schedule, provider and contract whose stored definition differs from that of a live worker. The body is quoted,
--- because the doctor also calls it if somebody has distributed these tables, and Citus cannot forward a RETURN statement.
+-- Describes each schedule, provider and contract whose stored definition differs from that of a live worker. The body
+-- is quoted, because the doctor also calls it if somebody has distributed these tables, and Citus cannot forward a
+-- RETURN statement.
 CREATE FUNCTION durable.declarations_not_in_effect() RETURNS text[]
     LANGUAGE sql STABLE SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
@@ -101,7 +114,8 @@ SELECT ARRAY(
              unnest(w.declarations) AS entry,
              LATERAL (SELECT split_part(entry, ' ', 1), split_part(entry, ' ', 2)) AS d (kind, subject)
         WHERE w.drain_requested_at IS NULL
-          AND (d.kind <> 'schedule' OR (SELECT s.moved_at FROM durable.scope s WHERE s.scope_key = durable.scope_key('default')) IS NULL)
+          AND (d.kind <> 'schedule'
+                   OR (SELECT s.moved_at FROM durable.scope s WHERE s.scope_key = durable.scope_key('default')) IS NULL)
           AND entry <> coalesce(
                 durable.stored_flow_declaration(d.kind, d.subject),
                 (SELECT coalesce(r.declaration, '') FROM durable.schedule r

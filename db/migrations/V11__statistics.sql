@@ -1,5 +1,6 @@
--- Statistics for the console and the CLI. Workers count attempts in memory and store the counts with each heartbeat. Every
--- count is stored at two resolutions, in buckets of 1 and 30 minutes, so that a query reads few rows even for a whole day.
+-- Statistics for the console and the CLI. Workers count attempts in memory and store the counts with each heartbeat.
+-- Every count is stored at two resolutions, in buckets of 1 and 30 minutes, so that a query reads few rows even for a
+-- whole day.
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
 SET LOCAL citus.enable_ddl_propagation = off;
 
@@ -33,7 +34,8 @@ CREATE TABLE durable.backlog_sample
     CONSTRAINT backlog_sample_pk PRIMARY KEY (minutes, bucket, contract_name)
 );
 
-COMMENT ON TABLE durable.backlog_sample IS 'The largest sample of queued and retrying jobs per time bucket. An empty contract name marks the total.';
+COMMENT ON TABLE durable.backlog_sample IS
+    'The largest sample of queued and retrying jobs per time bucket. An empty contract name marks the total.';
 
 CREATE VIEW durable.current_bucket WITH (security_invoker = true) AS
 SELECT minutes,
@@ -43,9 +45,9 @@ FROM (VALUES (1, interval '1 hour'), (30, interval '24 hours')) AS resolution (m
 
 COMMENT ON VIEW durable.current_bucket IS 'The current time bucket of each resolution of the statistics.';
 
--- Adds a worker's counts to the current buckets, and deletes expired buckets. Each array has one element per contract and
--- cause; a cause is a code and an exception class. Times are passed as ages in microseconds, so that the worker's clock does
--- not matter.
+-- Adds a worker's counts to the current buckets, and deletes expired buckets. Each array has one element per contract
+-- and cause; a cause is a code and an exception class. Times are passed as ages in microseconds, so that the worker's
+-- clock does not matter.
 CREATE FUNCTION durable.record_attempts(contracts text[], kinds text[], codes text[], classes text[], counts bigint[],
                                         last_ages bigint[], first_ages bigint[], work_ids uuid[]) RETURNS void
     LANGUAGE plpgsql SECURITY DEFINER
@@ -67,11 +69,13 @@ BEGIN
                          FROM unnest(contracts, kinds, codes, classes, counts, first_ages, last_ages, work_ids)
                                   AS t (contract, kind, code, class, attempts, first_age, last_age, work_id)
                 LOOP
-                    -- Count causes beyond the maximum as '(other)'. A code that contains an ID would otherwise add a row per
-                    -- job.
-                    IF (SELECT count(*) >= max_causes AND NOT bool_or(code = given.code AND exception_class = given.class)
+                    -- Count causes beyond the maximum as '(other)'. A code that contains an ID would otherwise add a
+                    -- row per job.
+                    IF (SELECT count(*) >= max_causes
+                                   AND NOT bool_or(code = given.code AND exception_class = given.class)
                         FROM durable.attempt_rollup
-                        WHERE (minutes, bucket, contract_name, kind) = (b.minutes, b.bucket, given.contract, given.kind)) THEN
+                        WHERE (minutes, bucket, contract_name, kind)
+                                  = (b.minutes, b.bucket, given.contract, given.kind)) THEN
                         given.code := '(other)';
                         given.class := '';
                     END IF;
@@ -80,10 +84,12 @@ BEGIN
                     FROM durable.attempt_rollup
                     WHERE minutes = 1
                       AND bucket > now() - interval '16 minutes'
-                      AND (contract_name, kind, code, exception_class) = (given.contract, given.kind, given.code, given.class);
+                      AND (contract_name, kind, code, exception_class)
+                              = (given.contract, given.kind, given.code, given.class);
 
                     INSERT INTO durable.attempt_rollup AS r
-                        (minutes, bucket, contract_name, kind, code, exception_class, attempts, first_at, last_at, latest_work_id)
+                        (minutes, bucket, contract_name, kind, code, exception_class, attempts, first_at,
+                         last_at, latest_work_id)
                     VALUES (b.minutes, b.bucket, given.contract, given.kind, given.code, given.class, given.attempts,
                             since, now() - given.last_age * interval '1 microsecond', given.work_id)
                     ON CONFLICT ON CONSTRAINT attempt_rollup_pk DO UPDATE
@@ -96,8 +102,8 @@ BEGIN
 END
 $$;
 
--- Stores the current backlog of each contract. Every worker calls this function, but only the first call in each minute counts
--- the jobs. It reads no jobs that are scheduled for later.
+-- Stores the current backlog of each contract. Every worker calls this function, but only the first call in each minute
+-- counts the jobs. It reads no jobs that are scheduled for later.
 CREATE FUNCTION durable.sample_backlog() RETURNS void
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
@@ -123,7 +129,8 @@ BEGIN
                       UNION ALL
                       SELECT x.contract_key, x.not_before
                       FROM durable.dispatch x
-                      WHERE (x.state = 'ready' AND (x.lease_generation > 0 OR x.due_at > coalesce(x.not_before, x.horizon))) IS TRUE
+                      WHERE (x.state = 'ready'
+                                 AND (x.lease_generation > 0 OR x.due_at > coalesce(x.not_before, x.horizon))) IS TRUE
                         AND (NOT x.moved AND NOT x.blocked
                             AND x.due_at > greatest(x.horizon, now())) IS TRUE) ready
                 WHERE (not_before > now()) IS NOT TRUE
@@ -132,14 +139,15 @@ BEGIN
           GROUP BY ROLLUP (c.name)) backlog,
          durable.current_bucket b
     ON CONFLICT ON CONSTRAINT backlog_sample_pk DO UPDATE SET jobs = greatest(s.jobs, excluded.jobs);
-    DELETE FROM durable.backlog_sample s USING durable.current_bucket b WHERE s.minutes = b.minutes AND s.bucket < b.expired_before;
+    DELETE FROM durable.backlog_sample s USING durable.current_bucket b
+    WHERE s.minutes = b.minutes AND s.bucket < b.expired_before;
 END
 $$;
 
 -- Counts the unfinished jobs of all scopes and, on request, the failed and canceled jobs and the disputed successes.
 CREATE FUNCTION durable.count_jobs(with_finished boolean)
-    RETURNS TABLE (contract_name text, status text, code text, effect text, jobs bigint, age interval, unpaused_age interval,
-                   failing_for interval)
+    RETURNS TABLE (contract_name text, status text, code text, effect text, jobs bigint, age interval,
+                   unpaused_age interval, failing_for interval)
     LANGUAGE sql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
     SET enable_seqscan = off
@@ -151,30 +159,39 @@ $$
            greatest(clock_timestamp() - min(g.since), '0'),
            greatest(clock_timestamp() - min(g.since) FILTER (WHERE NOT EXISTS (
                SELECT
-               FROM durable.matching_pauses((SELECT m.provider FROM durable.provider_contract m WHERE m.contract_name = c.name), c.name, g.scope)
+               FROM durable.matching_pauses((SELECT m.provider
+                                             FROM durable.provider_contract m
+                                             WHERE m.contract_name = c.name), c.name, g.scope)
                WHERE g.scope <> 0 AND EXISTS (SELECT FROM durable.pause))), '0'),
            greatest(clock_timestamp() - min(g.first_failure), '0')
-    FROM (SELECT j.contract_key, CASE WHEN j.status IN ('queued', 'retrying') THEN j.scope_key ELSE 0 END AS scope, j.status, j.code, j.effect,
+    FROM (SELECT j.contract_key, CASE WHEN j.status IN ('queued', 'retrying') THEN j.scope_key ELSE 0 END AS scope,
+                 j.status, j.code, j.effect,
                  count(*) AS jobs, min(j.since) AS since, min(j.first_failure) AS first_failure
           FROM (SELECT d.contract_key, d.scope_key, d.status, d.effect, coalesce(d.leased_at, d.due_at) AS since,
                        coalesce(d.reason, CASE WHEN d.lease_generation > 0 THEN
-                           (SELECT p.code FROM durable.permit p WHERE p.scope_key = d.scope_key AND p.work_id = d.work_id AND p.code IS NOT NULL
+                           (SELECT p.code
+                            FROM durable.permit p
+                            WHERE p.scope_key = d.scope_key AND p.work_id = d.work_id AND p.code IS NOT NULL
                             ORDER BY p.lease_generation DESC LIMIT 1) END) AS code,
                        CASE WHEN d.status = 'retrying' AND d.lease_generation > 0 THEN
-                           (SELECT p.settled_at FROM durable.permit p WHERE p.scope_key = d.scope_key AND p.work_id = d.work_id AND p.code IS NOT NULL
+                           (SELECT p.settled_at
+                            FROM durable.permit p
+                            WHERE p.scope_key = d.scope_key AND p.work_id = d.work_id AND p.code IS NOT NULL
                             ORDER BY p.lease_generation LIMIT 1) END AS first_failure
                 FROM durable.unfinished_work d
                 UNION ALL
-                SELECT w.contract_key, w.scope_key, coalesce(w.final_state::text, 'succeeded'), w.effect, coalesce(w.finished_at, w.enqueued_at),
-                       w.code, NULL
+                SELECT w.contract_key, w.scope_key, coalesce(w.final_state::text, 'succeeded'), w.effect,
+                       coalesce(w.finished_at, w.enqueued_at), w.code, NULL
                 FROM durable.finished_work w
-                WHERE with_finished AND w.unsuccessful AND (SELECT s.moved_at FROM durable.scope s WHERE s.scope_key = w.scope_key) IS NULL) j
+                WHERE with_finished AND w.unsuccessful
+                  AND (SELECT s.moved_at FROM durable.scope s WHERE s.scope_key = w.scope_key) IS NULL) j
           GROUP BY 1, 2, 3, 4, 5) g,
          LATERAL (SELECT x.name FROM durable.contract x WHERE x.contract_key = g.contract_key OFFSET 0) c
     GROUP BY c.name, g.status, g.code, g.effect
 $$;
 
-CREATE FUNCTION durable.count_failing_calls() RETURNS TABLE (contract_name text, source text, calls bigint, scope_keys bigint[])
+CREATE FUNCTION durable.count_failing_calls()
+    RETURNS TABLE (contract_name text, source text, calls bigint, scope_keys bigint[])
     LANGUAGE sql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
     SET enable_seqscan = off
@@ -182,7 +199,8 @@ CREATE FUNCTION durable.count_failing_calls() RETURNS TABLE (contract_name text,
     SET jit = off
 AS
 $$
-    SELECT (SELECT c.name FROM durable.contract c WHERE c.contract_key = f.contract_key), f.source, count(*), array_agg(DISTINCT f.scope_key)
+    SELECT (SELECT c.name FROM durable.contract c WHERE c.contract_key = f.contract_key), f.source, count(*),
+           array_agg(DISTINCT f.scope_key)
     FROM durable.failing_call f
     GROUP BY 1, 2
 $$;
@@ -197,16 +215,17 @@ CREATE TABLE durable.shared_count
     CONSTRAINT shared_count_singleton_check CHECK (singleton)
 );
 
-COMMENT ON TABLE durable.shared_count IS 'The latest result of recent_counts(), if the store is too large for every reader to count.';
+COMMENT ON TABLE durable.shared_count IS
+    'The latest result of recent_counts(), if the store is too large for every reader to count.';
 
 -- Returns the rows of count_jobs(false), the rows of count_failing_calls(), and one more row that only has counted_at.
 --
--- If there are more than 500 jobs or callbacks to count, one caller counts them and the others reuse its result: for a second per
--- 10,000 jobs, but from 15 seconds to two minutes. The time that the counting took would also include any wait for the server.
--- While one caller counts, the others get the previous result.
+-- If there are more than 500 jobs or callbacks to count, one caller counts them and the others reuse its result: for a
+-- second per 10,000 jobs, but from 15 seconds to two minutes. The time that the counting took would also include any
+-- wait for the server. While one caller counts, the others get the previous result.
 CREATE FUNCTION durable.recent_counts()
-    RETURNS TABLE (counted_at timestamptz, contract_name text, status text, code text, effect text, jobs bigint, age interval,
-                   unpaused_age interval, failing_for interval, source text, calls bigint)
+    RETURNS TABLE (counted_at timestamptz, contract_name text, status text, code text, effect text,
+                   jobs bigint, age interval, unpaused_age interval, failing_for interval, source text, calls bigint)
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
     SET intervalstyle = iso_8601
@@ -218,7 +237,9 @@ DECLARE
     shared                durable.shared_count;
 BEGIN
     SELECT * INTO shared FROM durable.shared_count;
-    IF NOT FOUND OR shared.expires_at + (CASE WHEN is_counter THEN interval '0' ELSE interval '2 minutes' END) <= clock_timestamp() THEN
+    IF NOT FOUND
+        OR shared.expires_at + (CASE WHEN is_counter THEN interval '0' ELSE interval '2 minutes' END)
+               <= clock_timestamp() THEN
         shared.counted_at := clock_timestamp();
         shared.counts := to_jsonb(ARRAY(SELECT to_jsonb(j) FROM durable.count_jobs(false) j
                                         UNION ALL
@@ -230,17 +251,22 @@ BEGIN
                 SELECT shared.counted_at,
                        clock_timestamp() + least(greatest(total.jobs / 10000, 15), 120) * interval '1 second',
                        shared.counts
-                FROM (SELECT coalesce(sum((e ->> 'jobs')::bigint), 0) FROM jsonb_array_elements(shared.counts) e) AS total (jobs)
-                WHERE total.jobs + (SELECT count(*) FROM (SELECT FROM durable.completion_event LIMIT max_unshared + 1) e) > max_unshared;
+                FROM (SELECT coalesce(sum((e ->> 'jobs')::bigint), 0)
+                      FROM jsonb_array_elements(shared.counts) e) AS total (jobs)
+                WHERE total.jobs
+                          + (SELECT count(*) FROM (SELECT FROM durable.completion_event LIMIT max_unshared + 1) e)
+                          > max_unshared;
             EXCEPTION
-                WHEN serialization_failure OR unique_violation THEN NULL; -- above READ COMMITTED, another caller was faster
+                -- Above READ COMMITTED, another caller was faster.
+                WHEN serialization_failure OR unique_violation THEN NULL;
             END;
         END IF;
     END IF;
     RETURN QUERY
     SELECT shared.counted_at, r.*
-    FROM jsonb_to_recordset(shared.counts || '{}') AS r (contract_name text, status text, code text, effect text, jobs bigint, age interval,
-                                                         unpaused_age interval, failing_for interval, source text, calls bigint);
+    FROM jsonb_to_recordset(shared.counts || '{}')
+             AS r (contract_name text, status text, code text, effect text, jobs bigint, age interval,
+                   unpaused_age interval, failing_for interval, source text, calls bigint);
 END
 $$;
 

@@ -3,10 +3,10 @@
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
 SET LOCAL citus.enable_ddl_propagation = off;
 
--- Makes Citus use two-phase commit for a transaction that writes to both the store and a data node. Citus does not track writes
--- to local tables such as the store's. If only one data node is involved, it would commit there first, and a crash could lose
--- the store's part. The trigger therefore runs an empty DELETE on citus_anchor, a table on the coordinator that Citus does
--- track.
+-- Makes Citus use two-phase commit for a transaction that writes to both the store and a data node. Citus does not
+-- track writes to local tables such as the store's. If only one data node is involved, it would commit there first, and
+-- a crash could lose the store's part. The trigger therefore runs an empty DELETE on citus_anchor, a table on the
+-- coordinator that Citus does track.
 CREATE FUNCTION durable.citus_use_two_phase_commit() RETURNS trigger
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
@@ -25,15 +25,17 @@ BEGIN
 END
 $$;
 
--- Records the shard placements before a handoff callback or completion callback, so that citus_check_locks() can detect a
--- change. It stores a version, the highest placement ID and the sum of all IDs. Moving or splitting a shard replaces its
--- placement with new ones that have higher IDs. The sum of the IDs up to the recorded maximum then changes.
+-- Records the shard placements before a handoff callback or completion callback, so that citus_check_locks() can detect
+-- a change. It stores a version, the highest placement ID and the sum of all IDs. Moving or splitting a shard replaces
+-- its placement with new ones that have higher IDs. The sum of the IDs up to the recorded maximum then changes.
 --
--- Computing the sum reads every placement, so both functions skip it while the version stays the same. The version consists of
--- the sequence of placement IDs, which every move and split advances, and the row versions of pg_dist_node, because removing a
--- node removes its copies of reference tables. Dropping a table needs no detection: it waits for the callbacks that use the table.
+-- Computing the sum reads every placement, so both functions skip it while the version stays the same. The version
+-- consists of the sequence of placement IDs, which every move and split advances, and the row versions of pg_dist_node,
+-- because removing a node removes its copies of reference tables. Dropping a table needs no detection: it waits for the
+-- callbacks that use the table.
 --
--- The statement that fires this trigger may disable sequential scans, whose estimated cost would then cause JIT compilation.
+-- The statement that fires this trigger may disable sequential scans, whose estimated cost would then cause JIT
+-- compilation.
 CREATE FUNCTION durable.citus_record_placements() RETURNS trigger
     LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp
@@ -48,17 +50,24 @@ BEGIN
         RETURN NULL;
     END IF;
     recorded := nullif(current_setting('durable.checked_placements', true), '');
-    SELECT concat(s.last_value, s.is_called, ARRAY(SELECT n.xmin FROM pg_dist_node n)) INTO version FROM pg_dist_placement_placementid_seq s;
+    SELECT concat(s.last_value, s.is_called, ARRAY(SELECT n.xmin FROM pg_dist_node n))
+    INTO version
+    FROM pg_dist_placement_placementid_seq s;
     IF version IS DISTINCT FROM recorded[1] THEN
-        -- A transaction that has taken a placement ID locks the sequence until it ends. Its commit will not change the version
-        -- again, so the version is unusable until then.
+        -- A transaction that has taken a placement ID locks the sequence until it ends. Its commit will not change the
+        -- version again, so the version is unusable until then.
         IF EXISTS (SELECT FROM pg_locks l JOIN pg_database d ON d.oid = l.database AND d.datname = current_database()
-                   WHERE l.relation = 'pg_dist_placement_placementid_seq'::regclass AND l.mode = 'RowExclusiveLock') THEN
+                   WHERE l.relation = 'pg_dist_placement_placementid_seq'::regclass
+                     AND l.mode = 'RowExclusiveLock') THEN
             version := NULL;
         END IF;
-        SELECT ARRAY [version, max(p.placementid)::text, sum(p.placementid)::text] INTO recorded FROM pg_dist_placement p;
-        -- Fail if a shard move has committed but still holds its locks, because queries are still routed to the old placement.
-        IF EXISTS (SELECT FROM pg_locks l JOIN pg_dist_placement p ON p.xmin = l.transactionid WHERE l.pid <> pg_backend_pid()) THEN
+        SELECT ARRAY [version, max(p.placementid)::text, sum(p.placementid)::text]
+        INTO recorded
+        FROM pg_dist_placement p;
+        -- Fail if a shard move has committed but still holds its locks, because queries are still routed to the old
+        -- placement.
+        IF EXISTS (SELECT FROM pg_locks l JOIN pg_dist_placement p ON p.xmin = l.transactionid
+                   WHERE l.pid <> pg_backend_pid()) THEN
             RAISE EXCEPTION 'A change of Citus shard placements is still committing'
                 USING ERRCODE = 'serialization_failure', HINT = 'Retry the transaction.';
         END IF;
@@ -69,8 +78,8 @@ BEGIN
 END
 $$;
 
--- Fails the commit if the callback may have lost its row locks on a data node, through a restart or a shard move. Citus itself
--- does not notice this if the callback locked rows without changing them.
+-- Fails the commit if the callback may have lost its row locks on a data node, through a restart or a shard move. Citus
+-- itself does not notice this if the callback locked rows without changing them.
 CREATE FUNCTION durable.citus_check_locks() RETURNS trigger
     LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp
@@ -90,10 +99,13 @@ BEGIN
     EXCEPTION
         WHEN connection_failure THEN RAISE;
     END;
-    IF recorded[1] = (SELECT concat(s.last_value, s.is_called, ARRAY(SELECT n.xmin FROM pg_dist_node n)) FROM pg_dist_placement_placementid_seq s) THEN
+    IF recorded[1] = (SELECT concat(s.last_value, s.is_called, ARRAY(SELECT n.xmin FROM pg_dist_node n))
+                      FROM pg_dist_placement_placementid_seq s) THEN
         RETURN NULL;
     END IF;
-    IF recorded[3]::numeric IS DISTINCT FROM (SELECT sum(p.placementid) FROM pg_dist_placement p WHERE p.placementid <= recorded[2]::bigint) THEN
+    IF recorded[3]::numeric IS DISTINCT FROM (SELECT sum(p.placementid)
+                                              FROM pg_dist_placement p
+                                              WHERE p.placementid <= recorded[2]::bigint) THEN
         RAISE EXCEPTION 'A Citus shard was moved, split or dropped during the callback, so its row locks may be lost'
             USING ERRCODE = 'serialization_failure', HINT = 'Retry the transaction.';
     END IF;
@@ -111,11 +123,14 @@ SELECT jsonb_object_agg(t.name || '_trg on ' || c.relname,
                         format(t.ddl || ' EXECUTE FUNCTION durable.%1$s()', t.name, t.event, c.oid::regclass))
 FROM pg_class c
          JOIN pg_attribute a ON a.attrelid = c.oid AND a.attname = 'scope_key'
-         LEFT JOIN (VALUES ('handoff', 'INSERT'), ('completion_event', 'DELETE')) AS callback (relname, event) USING (relname),
-     LATERAL (VALUES ('citus_use_two_phase_commit', 'INSERT OR UPDATE OR DELETE', 'CREATE TRIGGER %s_trg BEFORE %s ON %s'),
+         LEFT JOIN (VALUES ('handoff', 'INSERT'), ('completion_event', 'DELETE')) AS callback (relname, event)
+                   USING (relname),
+     LATERAL (VALUES ('citus_use_two_phase_commit', 'INSERT OR UPDATE OR DELETE',
+                      'CREATE TRIGGER %s_trg BEFORE %s ON %s'),
                      ('citus_record_placements', callback.event, 'CREATE TRIGGER %s_trg BEFORE %s ON %s'),
                      ('citus_check_locks', callback.event,
-                      'CREATE CONSTRAINT TRIGGER %s_trg AFTER %s ON %s INITIALLY DEFERRED FOR EACH ROW')) AS t (name, event, ddl)
+                      'CREATE CONSTRAINT TRIGGER %s_trg AFTER %s ON %s INITIALLY DEFERRED FOR EACH ROW'))
+         AS t (name, event, ddl)
 WHERE c.relnamespace = 'durable'::regnamespace
   AND c.relkind = 'r'
   AND t.event IS NOT NULL
@@ -123,7 +138,8 @@ WHERE c.relnamespace = 'durable'::regnamespace
 $$;
 
 -- Returns the problems of the Citus setup, for integrity_problems(). If even_if_unused is false, an incomplete setup is
--- reported only once Citus manages a table. Workers pass false, so that merely installing the extension does not stop them.
+-- reported only once Citus manages a table. Workers pass false, so that merely installing the extension does not stop
+-- them.
 CREATE FUNCTION durable.citus_problems(even_if_unused boolean) RETURNS text[]
     LANGUAGE plpgsql STABLE
     SET search_path = pg_catalog, pg_temp
@@ -133,7 +149,8 @@ DECLARE
     anchor constant regclass := to_regclass('durable.citus_anchor');
 BEGIN
     IF NOT EXISTS (SELECT FROM pg_extension e WHERE e.extname = 'citus') THEN
-        RETURN ARRAY(SELECT 'Citus: the store is configured for it, but the extension is missing' WHERE anchor IS NOT NULL);
+        RETURN ARRAY(SELECT 'Citus: the store is configured for it, but the extension is missing'
+                     WHERE anchor IS NOT NULL);
     END IF;
     RETURN ARRAY(SELECT 'Citus: ' || found.problem
                  FROM (SELECT 'the coordinator is not registered with citus_set_coordinator_host()'
@@ -148,7 +165,8 @@ BEGIN
                        UNION ALL
                        SELECT p.logicalrelid || ' must be a local table; call undistribute_table()'
                        FROM pg_dist_partition p JOIN pg_class c ON c.oid = p.logicalrelid
-                       WHERE c.relnamespace = 'durable'::regnamespace AND c.relname <> 'citus_anchor') AS found (problem)
+                       WHERE c.relnamespace = 'durable'::regnamespace
+                         AND c.relname <> 'citus_anchor') AS found (problem)
                  WHERE found.problem IS NOT NULL AND (even_if_unused OR EXISTS (SELECT FROM pg_dist_partition)));
 END
 $$;
@@ -183,7 +201,8 @@ BEGIN
     END IF;
     IF NOT EXISTS (SELECT FROM pg_dist_partition p WHERE p.logicalrelid = to_regclass('durable.citus_anchor')) THEN
         IF NOT (SELECT r.rolcanlogin FROM pg_roles r WHERE r.rolname = current_user) THEN
-            RAISE EXCEPTION 'Citus connects to its data nodes as the owner. Run ALTER ROLE % LOGIN on every node, then deploy again',
+            RAISE EXCEPTION 'Citus connects to its data nodes as the owner. '
+                            'Run ALTER ROLE % LOGIN on every node, then deploy again',
                 quote_ident(current_user) USING ERRCODE = 'object_not_in_prerequisite_state';
         END IF;
         PERFORM set_config('citus.enable_ddl_propagation', 'off', true);

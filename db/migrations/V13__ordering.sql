@@ -1,5 +1,5 @@
--- Ordering keys (protocol section 4). Of the unfinished jobs with one key, all but the first are blocked: claims skip them.
--- Like a pause, this only delays a claim. No function in this file changes a job's state or effect.
+-- Ordering keys (protocol section 4). Of the unfinished jobs with one key, all but the first are blocked: claims skip
+-- them. Like a pause, this only delays a claim. No function in this file changes a job's state or effect.
 --
 -- A key has a row in ordering while it has either one job that is not blocked, or a row in pending_unblock.
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
@@ -15,7 +15,8 @@ CREATE TABLE durable.ordering
 
 COMMENT ON TABLE durable.ordering IS
     'The ordering keys that are in use. A transaction that adds a job locks the row, so positions are in commit order.';
-COMMENT ON COLUMN durable.ordering.last_position IS 'Null between the locking of a new key and the addition of its first job.';
+COMMENT ON COLUMN durable.ordering.last_position IS
+    'Null between the locking of a new key and the addition of its first job.';
 
 CREATE TABLE durable.pending_unblock
 (
@@ -34,7 +35,8 @@ CREATE INDEX pending_unblock_checked_at_idx ON durable.pending_unblock (checked_
 -- The WHERE clause is always true. It keeps lookups by key from choosing this index instead of the primary key.
 CREATE INDEX pending_unblock_scope_idx ON durable.pending_unblock (scope_key, checked_at) WHERE after_position > 0;
 
-CREATE UNIQUE INDEX dispatch_ordering_key ON durable.dispatch (scope_key, ordering_key, ordering_position) WHERE ordering_key IS NOT NULL;
+CREATE UNIQUE INDEX dispatch_ordering_key ON durable.dispatch (scope_key, ordering_key, ordering_position)
+    WHERE ordering_key IS NOT NULL;
 
 DO
 $$
@@ -88,25 +90,33 @@ DECLARE
 BEGIN
     FOR job IN SELECT * FROM unnest(scopes, keys, jobs) AS j (scope, key, id)
         LOOP
-            SELECT o.last_position INTO previous FROM durable.ordering o WHERE o.scope_key = job.scope AND o.ordering_key = job.key;
-            -- A key starts at the current time in microseconds, so its positions keep increasing after its row was deleted.
+            SELECT o.last_position
+            INTO previous
+            FROM durable.ordering o
+            WHERE o.scope_key = job.scope AND o.ordering_key = job.key;
+            -- A key starts at the current time in microseconds, so its positions keep increasing after its row was
+            -- deleted.
             assigned := coalesce(previous + 1, extract(epoch FROM clock_timestamp()) * 1000000);
             UPDATE durable.dispatch d
             SET ordering_key = job.key, ordering_position = assigned, blocked = previous IS NOT NULL
             WHERE d.scope_key = job.scope AND d.work_id = job.id;
             IF FOUND THEN
-                UPDATE durable.ordering o SET last_position = assigned WHERE o.scope_key = job.scope AND o.ordering_key = job.key;
+                UPDATE durable.ordering o
+                SET last_position = assigned
+                WHERE o.scope_key = job.scope AND o.ordering_key = job.key;
             END IF;
         END LOOP;
     FOR job IN SELECT DISTINCT * FROM unnest(scopes, keys) AS j (scope, key)
         LOOP
-            DELETE FROM durable.ordering o WHERE o.scope_key = job.scope AND o.ordering_key = job.key AND o.last_position IS NULL;
+            DELETE FROM durable.ordering o
+            WHERE o.scope_key = job.scope AND o.ordering_key = job.key AND o.last_position IS NULL;
         END LOOP;
 END
 $$;
 
--- For each key whose first job has finished at the given position, unblocks the next job, or else deletes the key. Returns the
--- contract names of the jobs that it unblocked. It never waits for a lock, and leaves a row in pending_unblock instead.
+-- For each key whose first job has finished at the given position, unblocks the next job, or else deletes the key.
+-- Returns the contract names of the jobs that it unblocked. It never waits for a lock, and leaves a row in
+-- pending_unblock instead.
 CREATE FUNCTION durable.unblock_successors(scopes bigint[], keys text[], positions bigint[]) RETURNS text[]
     LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp
@@ -127,23 +137,28 @@ DECLARE
 BEGIN
     FOR ended IN SELECT * FROM unnest(scopes, keys, positions) AS e (scope, key, ordering_position)
         LOOP
-            -- A visible successor needs no lock on the key, so producers cannot starve it. Only the absence of one does.
+            -- A visible successor needs no lock on the key, so producers cannot starve it. Only the absence of one
+            -- does.
             holds_key := false;
             LOOP
                 SELECT d.work_id, d.ordering_position INTO successor, place
                 FROM durable.dispatch d
-                WHERE d.scope_key = ended.scope AND d.ordering_key = ended.key AND d.ordering_position > ended.ordering_position
+                WHERE d.scope_key = ended.scope AND d.ordering_key = ended.key
+                  AND d.ordering_position > ended.ordering_position
                 ORDER BY d.ordering_position
                 LIMIT 1;
                 EXIT WHEN successor IS NOT NULL OR holds_key;
-                PERFORM FROM durable.ordering o WHERE o.scope_key = ended.scope AND o.ordering_key = ended.key FOR UPDATE SKIP LOCKED;
+                PERFORM FROM durable.ordering o
+                WHERE o.scope_key = ended.scope AND o.ordering_key = ended.key
+                FOR UPDATE SKIP LOCKED;
                 holds_key := FOUND;
                 EXIT WHEN NOT holds_key;
             END LOOP;
 
             IF successor IS NULL THEN
                 is_done := holds_key;
-                DELETE FROM durable.ordering o WHERE holds_key AND o.scope_key = ended.scope AND o.ordering_key = ended.key;
+                DELETE FROM durable.ordering o
+                WHERE holds_key AND o.scope_key = ended.scope AND o.ordering_key = ended.key;
             ELSE
                 SELECT w.contract_name INTO contract
                 FROM durable.work w
@@ -152,18 +167,22 @@ BEGIN
                 -- A cancellation and a retry may have moved the job to the end of its key in the meantime.
                 PERFORM
                 FROM durable.dispatch d
-                WHERE contract IS NOT NULL AND d.scope_key = ended.scope AND d.work_id = successor AND (d.ordering_position = place) IS TRUE
+                WHERE contract IS NOT NULL AND d.scope_key = ended.scope AND d.work_id = successor
+                  AND (d.ordering_position = place) IS TRUE
                     FOR UPDATE SKIP LOCKED;
                 is_done := FOUND;
                 IF is_done THEN
-                    -- Workers resume their scans at the latest due time that they claimed, so the job becomes due now. The
-                    -- review after a failover needs the earlier due time.
+                    -- Workers resume their scans at the latest due time that they claimed, so the job becomes due now.
+                    -- The review after a failover needs the earlier due time.
                     UPDATE durable.dispatch d
                     SET blocked  = false,
                         revision = d.revision + 1,
                         horizon  = DEFAULT,
                         due_at   = CASE
-                                       WHEN d.state = 'ready' AND d.failover_no = (SELECT s.failover_no FROM durable.server s WHERE s.singleton)
+                                       WHEN d.state = 'ready'
+                                           AND d.failover_no = (SELECT s.failover_no
+                                                                FROM durable.server s
+                                                                WHERE s.singleton)
                                            THEN greatest(d.due_at, clock_timestamp())
                                        ELSE d.due_at END
                     WHERE d.scope_key = ended.scope AND d.work_id = successor;

@@ -5,9 +5,11 @@ DO
 $$
     BEGIN
         IF current_setting('server_version_num')::integer < 160000 THEN
-            RAISE EXCEPTION 'Handoff Fence needs PostgreSQL 16 or newer; this server is %', current_setting('server_version')
+            RAISE EXCEPTION 'Handoff Fence needs PostgreSQL 16 or newer; this server is %',
+                current_setting('server_version')
                 USING ERRCODE = 'feature_not_supported',
-                    HINT = 'Use a newer server. For embedded-postgres in tests, import io.zonky.test.postgres:embedded-postgres-binaries-bom';
+                    HINT = 'Use a newer server. For embedded-postgres in tests, import '
+                           'io.zonky.test.postgres:embedded-postgres-binaries-bom';
         END IF;
         IF to_regclass('pg_catalog.pg_dist_local_group') IS NOT NULL THEN
             IF EXISTS (SELECT FROM pg_catalog.pg_dist_local_group g WHERE g.groupid <> 0) THEN
@@ -18,7 +20,8 @@ $$
         IF to_regclass('durable.store') IS NOT NULL THEN
             RAISE EXCEPTION 'Schema durable is already migrated, but not with this Flyway history table'
                 USING ERRCODE = 'duplicate_schema',
-                    HINT = 'Use the settings of the first migration. If the library ran it: schemas=durable, table=durable_schema_history';
+                    HINT = 'Use the settings of the first migration. '
+                           'If the library ran it: schemas=durable, table=durable_schema_history';
         END IF;
     END
 $$;
@@ -27,7 +30,8 @@ $$;
 -- lock_exclusively() or begin_migration(), which do not exist yet.
 SELECT pg_advisory_xact_lock(7521414230330205697);
 
--- Every migration also keeps Citus from copying its objects to the data nodes. Without Citus, the setting has no effect.
+-- Every migration also keeps Citus from copying its objects to the data nodes. Without Citus, the setting has no
+-- effect.
 SET LOCAL citus.enable_ddl_propagation = off;
 
 -- CREATE SCHEMA IF NOT EXISTS would require CREATE on the database even when the schema exists.
@@ -49,22 +53,23 @@ CREATE FUNCTION durable.epoch_lock_key() RETURNS bigint
 COMMENT ON FUNCTION durable.epoch_lock_key() IS
     'Advisory lock key of the epoch: shared by runtimes, exclusive for rotation and migrations.';
 
--- Tables refer to a scope by a hash of its name, which is the same in every store. A sequence number would be unsafe to cache,
--- because it could belong to a different scope after a restore.
+-- Tables refer to a scope by a hash of its name, which is the same in every store. A sequence number would be unsafe to
+-- cache, because it could belong to a different scope after a restore.
 CREATE FUNCTION durable.scope_key(scope_id text) RETURNS bigint
     LANGUAGE sql IMMUTABLE PARALLEL SAFE
-    RETURN ('x' || pg_catalog.encode(pg_catalog.substr(pg_catalog.sha256(pg_catalog.convert_to(scope_id, 'UTF8')), 1, 8),
-                                     'hex'))::bit(64)::bigint;
+    RETURN ('x' || pg_catalog.encode(
+        pg_catalog.substr(pg_catalog.sha256(pg_catalog.convert_to(scope_id, 'UTF8')), 1, 8), 'hex'))::bit(64)::bigint;
 
 COMMENT ON FUNCTION durable.scope_key(text) IS
     'Key of a scope: the first eight bytes of the SHA-256 of its name. It is also the key of its advisory lock.';
 
--- Acquires an exclusive advisory lock, or fails after max_wait. It makes many short attempts instead of one long one, because a
--- waiting request for an exclusive lock blocks all new shared locks.
+-- Acquires an exclusive advisory lock, or fails after max_wait. It makes many short attempts instead of one long one,
+-- because a waiting request for an exclusive lock blocks all new shared locks.
 --
--- The functions of this schema put pg_temp last in their search_path. By default, PostgreSQL searches it first, so a caller
--- could use a temporary type to run code with the privileges of a SECURITY DEFINER function. Functions with a SQL-standard body
--- (RETURN or BEGIN ATOMIC) do not need the setting, because their names are resolved when they are created.
+-- The functions of this schema put pg_temp last in their search_path. By default, PostgreSQL searches it first, so a
+-- caller could use a temporary type to run code with the privileges of a SECURITY DEFINER function. Functions with a
+-- SQL-standard body (RETURN or BEGIN ATOMIC) do not need the setting, because their names are resolved when they are
+-- created.
 CREATE FUNCTION durable.lock_exclusively(lock_key bigint, max_wait interval) RETURNS void
     LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp
@@ -94,7 +99,8 @@ BEGIN
 END
 $$;
 
--- Lists the process IDs of the other sessions that hold an advisory lock. pg_locks splits the key into two 32-bit columns.
+-- Lists the process IDs of the other sessions that hold an advisory lock. pg_locks splits the key into two 32-bit
+-- columns.
 CREATE FUNCTION durable.lock_holders(lock_key bigint) RETURNS text
     LANGUAGE sql STABLE
     SET search_path = pg_catalog, pg_temp
@@ -102,22 +108,26 @@ CREATE FUNCTION durable.lock_holders(lock_key bigint) RETURNS text
             FROM pg_catalog.pg_locks l
             WHERE l.locktype = 'advisory'
               AND l.objsubid = 1
-              AND l.database = (SELECT d.oid FROM pg_catalog.pg_database d WHERE d.datname = pg_catalog.current_database())
+              AND l.database = (SELECT d.oid
+                                FROM pg_catalog.pg_database d
+                                WHERE d.datname = pg_catalog.current_database())
               AND l.classid::bigint = ((lock_key >> 32) & 4294967295)
               AND l.objid::bigint = (lock_key & 4294967295)
               AND l.granted
               AND l.pid <> pg_catalog.pg_backend_pid());
 
--- Begins a migration of a store that is in use (docs/architecture.md): acquires the epoch lock and locks the given tables and views.
--- Each try takes at most 200 ms and releases all its locks if it fails, so a backup or a long transaction delays only the
--- migration. The timeouts stay set, so that a slow step or a forgotten table fails the migration instead of blocking the queue.
+-- Begins a migration of a store that is in use (docs/architecture.md): acquires the epoch lock and locks the given
+-- tables and views. Each try takes at most 200 ms and releases all its locks if it fails, so a backup or a long
+-- transaction delays only the migration. The timeouts stay set, so that a slow step or a forgotten table fails the
+-- migration instead of blocking the queue.
 CREATE FUNCTION durable.begin_migration(tables regclass[] DEFAULT '{}') RETURNS void
     LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp
 AS
 $$
 DECLARE
-    max_wait constant interval    := coalesce(nullif(current_setting('durable.migration_timeout', true), ''), '10 minutes');
+    max_wait constant interval    :=
+        coalesce(nullif(current_setting('durable.migration_timeout', true), ''), '10 minutes');
     deadline constant timestamptz := clock_timestamp() + max_wait;
     try_ends          timestamptz;
     target            regclass;
@@ -130,20 +140,26 @@ BEGIN
             PERFORM pg_advisory_xact_lock(durable.epoch_lock_key());
             FOREACH target IN ARRAY tables
                 LOOP
-                    PERFORM set_config('lock_timeout', greatest(1, extract(epoch FROM try_ends - clock_timestamp()) * 1000)::integer::text, true);
+                    PERFORM set_config(
+                        'lock_timeout',
+                        greatest(1, extract(epoch FROM try_ends - clock_timestamp()) * 1000)::integer::text,
+                        true);
                     EXECUTE format('LOCK TABLE %s', target);
                 END LOOP;
             EXIT;
         EXCEPTION
             WHEN lock_not_available OR deadlock_detected THEN
                 IF clock_timestamp() >= deadline THEN
-                    RAISE EXCEPTION 'The migration could not lock % within %. Backends holding it: %', coalesce(target::text, 'the epoch'), max_wait,
+                    RAISE EXCEPTION 'The migration could not lock % within %. Backends holding it: %',
+                        coalesce(target::text, 'the epoch'), max_wait,
                         coalesce((SELECT string_agg(DISTINCT l.pid::text, ', ')
-                                  FROM pg_locks l JOIN pg_database d ON d.oid = l.database AND d.datname = current_database()
+                                  FROM pg_locks l
+                                           JOIN pg_database d ON d.oid = l.database AND d.datname = current_database()
                                   WHERE l.relation = target AND l.granted),
                                  durable.lock_holders(durable.epoch_lock_key()))
                         USING ERRCODE = 'lock_not_available',
-                            HINT = 'Migrate again after the backup or transaction has ended, or raise durable.migration_timeout';
+                            HINT = 'Migrate again after the backup or transaction has ended, or raise '
+                                   'durable.migration_timeout';
                 END IF;
         END;
         PERFORM pg_sleep(1);
@@ -178,14 +194,18 @@ CREATE TABLE durable.store
     fully_encrypted    boolean     NOT NULL DEFAULT false,
     CONSTRAINT store_pk PRIMARY KEY (singleton),
     CONSTRAINT store_singleton_check CHECK (singleton),
-    CONSTRAINT store_versions_check CHECK (min_reader_version BETWEEN 1 AND min_writer_version AND min_writer_version <= schema_version)
+    CONSTRAINT store_versions_check
+        CHECK (min_reader_version BETWEEN 1 AND min_writer_version AND min_writer_version <= schema_version)
 );
 
 COMMENT ON TABLE durable.store IS 'A single row with the store id, active epoch and schema version.';
-COMMENT ON COLUMN durable.store.digest_key_id IS 'Identifies the digest key of an encrypted store. Empty until encryption is turned on.';
-COMMENT ON COLUMN durable.store.fully_encrypted IS 'Whether a pass over the store has found no plaintext. From then on, plaintext is refused.';
+COMMENT ON COLUMN durable.store.digest_key_id IS
+    'Identifies the digest key of an encrypted store. Empty until encryption is turned on.';
+COMMENT ON COLUMN durable.store.fully_encrypted IS
+    'Whether a pass over the store has found no plaintext. From then on, plaintext is refused.';
 COMMENT ON COLUMN durable.store.epoch_no IS
-    'Sequence number of the active epoch, as stored in permits. Processes compare the UUID, because a restored store reuses numbers.';
+    'Sequence number of the active epoch, as stored in permits. '
+    'Processes compare the UUID, because a restored store reuses numbers.';
 
 CREATE TABLE durable.epoch
 (

@@ -1,5 +1,5 @@
--- The retention and erasure functions. Jobs are purged one batch and one contract at a time, using a cursor. Job ids are
--- time-ordered, so a range scan skips jobs that are too recent.
+-- The retention and erasure functions. Jobs are purged one batch and one contract at a time, using a cursor. Job ids
+-- are time-ordered, so a range scan skips jobs that are too recent.
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
 SET LOCAL citus.enable_ddl_propagation = off;
 
@@ -27,7 +27,8 @@ CREATE TABLE durable.clock_advance
     CONSTRAINT clock_advance_pk PRIMARY KEY (advanced_at)
 );
 
-COMMENT ON TABLE durable.clock_advance IS 'The time that the test kit has simulated, which job IDs and history do not reflect. Empty in production.';
+COMMENT ON TABLE durable.clock_advance IS
+    'The time that the test kit has simulated, which job IDs and history do not reflect. Empty in production.';
 
 CREATE FUNCTION durable.simulated_since(instant timestamptz) RETURNS interval
     LANGUAGE sql STABLE
@@ -53,22 +54,25 @@ BEGIN
 END
 $$;
 
--- Returns the tables of this schema that have the given column. Retention and erasure use it instead of a fixed list, so that
--- they also cover tables that later migrations add.
+-- Returns the tables of this schema that have the given column. Retention and erasure use it instead of a fixed list,
+-- so that they also cover tables that later migrations add.
 CREATE FUNCTION durable.tables_with(column_name text) RETURNS text[]
     LANGUAGE sql STABLE
     SET search_path = pg_catalog, pg_temp
     RETURN ARRAY(SELECT c.relname::text
                  FROM pg_catalog.pg_class c
                           JOIN pg_catalog.pg_attribute a ON a.attrelid = c.oid
-                 WHERE c.relnamespace = pg_catalog.to_regnamespace('durable') AND c.relkind = 'r' AND a.attname = column_name
+                 WHERE c.relnamespace = pg_catalog.to_regnamespace('durable') AND c.relkind = 'r'
+                   AND a.attname = column_name
                  ORDER BY c.relname);
 
--- Reduces finished jobs to tombstones. The caller has locked their work rows, or has deleted them to remove the jobs. With
--- keep_references, a job that has a reference keeps its facts, without their results, so that late evidence can still be judged.
+-- Reduces finished jobs to tombstones. The caller has locked their work rows, or has deleted them to remove the jobs.
+-- With keep_references, a job that has a reference keeps its facts, without their results, so that late evidence can
+-- still be judged.
 --
--- Throughout this file, an array of job IDs is turned into a table k of primary keys and then joined. This forces one index
--- lookup per job. With the simpler "scope_key = scope AND work_id = ANY (...)", PostgreSQL 16 may scan the whole scope.
+-- Throughout this file, an array of job IDs is turned into a table k of primary keys and then joined. This forces one
+-- index lookup per job. With the simpler "scope_key = scope AND work_id = ANY (...)", PostgreSQL 16 may scan the whole
+-- scope.
 CREATE FUNCTION durable.purge_jobs(scope bigint, jobs uuid[], keep_references boolean) RETURNS void
     LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp
@@ -85,31 +89,44 @@ BEGIN
     with_references := ARRAY(SELECT j.id
                              FROM unnest(jobs) j (id)
                              WHERE keep_references
-                               AND (EXISTS (SELECT FROM durable.permit p WHERE p.scope_key = scope AND p.work_id = j.id AND (p.reference <> '') IS TRUE OFFSET 0)
-                                 OR EXISTS (SELECT FROM durable.outcome o WHERE o.scope_key = scope AND o.work_id = j.id AND (o.reference <> '') IS TRUE OFFSET 0)));
+                               AND (EXISTS (SELECT FROM durable.permit p
+                                            WHERE p.scope_key = scope AND p.work_id = j.id
+                                              AND (p.reference <> '') IS TRUE
+                                            OFFSET 0)
+                                 OR EXISTS (SELECT FROM durable.outcome o
+                                            WHERE o.scope_key = scope AND o.work_id = j.id
+                                              AND (o.reference <> '') IS TRUE
+                                            OFFSET 0)));
     others := ARRAY(SELECT unnest(jobs) EXCEPT SELECT unnest(with_references));
-    -- A tombstone needs its state, and finished_at, which determines when its key expires. A succeeded job may have neither in
-    -- this row yet.
+    -- A tombstone needs its state, and finished_at, which determines when its key expires. A succeeded job may have
+    -- neither in this row yet.
     UPDATE durable.work w
     SET payload     = NULL,
         headers     = NULL,
         description = NULL,
-        reference   = CASE WHEN keep_references THEN (SELECT s.reference FROM durable.work_state s WHERE s.scope_key = scope AND s.work_id = w.work_id) END,
+        reference   = CASE WHEN keep_references
+                               THEN (SELECT s.reference
+                                     FROM durable.work_state s
+                                     WHERE s.scope_key = scope AND s.work_id = w.work_id) END,
         ordering_key = NULL,
         final_state = coalesce(w.final_state, (SELECT 'succeeded'::durable.final_state
                                                FROM durable.permit p
-                                               WHERE p.scope_key = scope AND p.work_id = w.work_id AND p.state = 'applied'
+                                               WHERE p.scope_key = scope AND p.work_id = w.work_id
+                                                 AND p.state = 'applied'
                                                LIMIT 1)),
         finished_at = coalesce(w.finished_at, (SELECT max(h.recorded_at) - durable.simulated_since(max(h.recorded_at))
                                                FROM durable.work_history h
                                                WHERE h.scope_key = scope AND h.work_id = w.work_id))
     FROM (SELECT scope, unnest(jobs)) k (s, id)
     WHERE w.scope_key = ANY (ARRAY [k.s]) AND w.work_id = k.id;
-    UPDATE durable.operator_command c SET reason = 'purged' WHERE (c.scope_key = scope) IS TRUE AND c.work_id = ANY (jobs);
+    UPDATE durable.operator_command c
+    SET reason = 'purged'
+    WHERE (c.scope_key = scope) IS TRUE AND c.work_id = ANY (jobs);
     FOREACH owned IN ARRAY durable.tables_with('work_id')
         LOOP
             CONTINUE WHEN owned IN ('work', 'operator_command');
-            EXECUTE format('DELETE FROM durable.%I t USING (SELECT $1, unnest($2)) k (s, id) WHERE t.scope_key = ANY (ARRAY [k.s]) AND t.work_id = k.id', owned)
+            EXECUTE format('DELETE FROM durable.%I t USING (SELECT $1, unnest($2)) k (s, id) '
+                           'WHERE t.scope_key = ANY (ARRAY [k.s]) AND t.work_id = k.id', owned)
                 USING scope, CASE WHEN owned IN ('permit', 'outcome') THEN others ELSE jobs END;
         END LOOP;
     UPDATE durable.permit p SET result = NULL
@@ -121,10 +138,11 @@ BEGIN
 END
 $$;
 
--- Returns the next finished jobs or tombstones of a contract that were enqueued before the cutoff and have an ID greater than
--- after_work. Each scope costs several statements, so a batch ends after 100 scopes. last_work is the next value of after_work,
--- or null if no jobs remain. The jobs of a moved scope are kept.
-CREATE FUNCTION durable.retention_batch(contract text, tombstones boolean, cutoff timestamptz, after_work uuid, max_rows integer,
+-- Returns the next finished jobs or tombstones of a contract that were enqueued before the cutoff and have an ID
+-- greater than after_work. Each scope costs several statements, so a batch ends after 100 scopes. last_work is the next
+-- value of after_work, or null if no jobs remain. The jobs of a moved scope are kept.
+CREATE FUNCTION durable.retention_batch(contract text, tombstones boolean, cutoff timestamptz,
+                                        after_work uuid, max_rows integer,
                                         OUT scopes bigint[], OUT jobs uuid[], OUT last_work uuid)
     LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp
@@ -134,14 +152,19 @@ DECLARE
     cutoff_id constant uuid := durable.first_id_at(cutoff + durable.simulated_since('-infinity'));
     excess             integer;
 BEGIN
-    SELECT array_agg(b.scope_key ORDER BY b.work_id) FILTER (WHERE b.eligible), array_agg(b.work_id ORDER BY b.work_id) FILTER (WHERE b.eligible),
+    SELECT array_agg(b.scope_key ORDER BY b.work_id) FILTER (WHERE b.eligible),
+           array_agg(b.work_id ORDER BY b.work_id) FILTER (WHERE b.eligible),
            (array_agg(b.work_id ORDER BY b.work_id))[max_rows]
     INTO scopes, jobs, last_work
     FROM (SELECT w.scope_key, w.work_id,
-                 (tombstones OR NOT EXISTS (SELECT FROM durable.dispatch d WHERE d.scope_key = w.scope_key AND d.work_id = w.work_id OFFSET 0))
+                 (tombstones
+                      OR NOT EXISTS (SELECT FROM durable.dispatch d
+                                     WHERE d.scope_key = w.scope_key AND d.work_id = w.work_id
+                                     OFFSET 0))
                      AND (SELECT s.moved_at FROM durable.scope s WHERE s.scope_key = w.scope_key) IS NULL AS eligible
           FROM durable.all_work w
-          WHERE w.contract_name = contract AND w.tombstone = tombstones::integer AND w.work_id > after_work AND w.work_id < cutoff_id
+          WHERE w.contract_name = contract AND w.tombstone = tombstones::integer AND w.work_id > after_work
+            AND w.work_id < cutoff_id
           ORDER BY w.work_id
           LIMIT max_rows) b;
     excess := (SELECT min(k.n) FROM unnest(scopes) WITH ORDINALITY k (s, n) GROUP BY k.s ORDER BY 1 OFFSET 100 LIMIT 1);
@@ -153,9 +176,10 @@ BEGIN
 END
 $$;
 
--- Purges one batch of a contract's jobs that finished more than ttl_seconds ago (at least one hour). Their keys are kept. The
--- cursor works as in retention_batch().
-CREATE FUNCTION durable.remove_finished_work(ttl_seconds bigint, states text[], contract text, after_work uuid, max_rows integer)
+-- Purges one batch of a contract's jobs that finished more than ttl_seconds ago (at least one hour). Their keys are
+-- kept. The cursor works as in retention_batch().
+CREATE FUNCTION durable.remove_finished_work(ttl_seconds bigint, states text[], contract text,
+                                             after_work uuid, max_rows integer)
     RETURNS TABLE (last_work uuid, examined integer, removed integer)
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
@@ -174,12 +198,15 @@ DECLARE
 BEGIN
     PERFORM durable.check_retention(ttl_seconds, 3600, max_rows);
     IF states IS NULL OR NOT states <@ ARRAY ['succeeded', 'failed', 'canceled'] THEN
-        RAISE EXCEPTION 'states may contain only succeeded, failed and canceled' USING ERRCODE = 'invalid_parameter_value';
+        RAISE EXCEPTION 'states may contain only succeeded, failed and canceled'
+            USING ERRCODE = 'invalid_parameter_value';
     END IF;
     PERFORM pg_catalog.pg_advisory_xact_lock_shared(durable.epoch_lock_key());
     candidates := durable.retention_batch(contract, false, cutoff, after_work, max_rows);
     removed := 0;
-    FOR scope, batch IN SELECT k.s, array_agg(k.id) FROM unnest(candidates.scopes, candidates.jobs) k (s, id) GROUP BY k.s
+    FOR scope, batch IN SELECT k.s, array_agg(k.id)
+                        FROM unnest(candidates.scopes, candidates.jobs) k (s, id)
+                        GROUP BY k.s
         LOOP
             -- Lock before evaluating the state, because an operator may retry a job concurrently.
             locked := ARRAY(SELECT w.work_id
@@ -193,12 +220,20 @@ BEGIN
                              FROM (SELECT scope, unnest(locked)) k (s, id), durable.work w
                              WHERE w.scope_key = ANY (ARRAY [k.s]) AND w.work_id = k.id
                                AND coalesce(w.final_state::text, 'succeeded') = ANY (states)
-                               AND NOT EXISTS (SELECT FROM durable.dispatch d WHERE d.scope_key = scope AND d.work_id = w.work_id OFFSET 0)
+                               AND NOT EXISTS (SELECT FROM durable.dispatch d
+                                               WHERE d.scope_key = scope AND d.work_id = w.work_id
+                                               OFFSET 0)
                                AND (SELECT s.moved_at FROM durable.scope s WHERE s.scope_key = scope) IS NULL
-                               AND NOT EXISTS (SELECT FROM durable.pending_callback n WHERE n.scope_key = scope AND n.work_id = w.work_id OFFSET 0)
-                               AND NOT EXISTS (SELECT FROM durable.conflict c WHERE c.scope_key = scope AND c.work_id = w.work_id OFFSET 0)
-                               AND (w.final_state IS NOT NULL OR EXISTS (SELECT FROM durable.permit p
-                                                                         WHERE p.scope_key = scope AND p.work_id = w.work_id AND p.state = 'applied' OFFSET 0))
+                               AND NOT EXISTS (SELECT FROM durable.pending_callback n
+                                               WHERE n.scope_key = scope AND n.work_id = w.work_id
+                                               OFFSET 0)
+                               AND NOT EXISTS (SELECT FROM durable.conflict c
+                                               WHERE c.scope_key = scope AND c.work_id = w.work_id
+                                               OFFSET 0)
+                               AND (w.final_state IS NOT NULL
+                                 OR EXISTS (SELECT FROM durable.permit p
+                                            WHERE p.scope_key = scope AND p.work_id = w.work_id AND p.state = 'applied'
+                                            OFFSET 0))
                                AND (w.finished_at >= cutoff) IS NOT TRUE
                                AND cutoff > (SELECT max(h.recorded_at) - durable.simulated_since(max(h.recorded_at))
                                              FROM durable.work_history h
@@ -212,8 +247,8 @@ BEGIN
 END
 $$;
 
--- Deletes one batch of tombstones of a contract's jobs that finished more than ttl_seconds ago (at least seven days). Enqueueing
--- with such a job's key then creates a new job. The cursor works as in retention_batch().
+-- Deletes one batch of tombstones of a contract's jobs that finished more than ttl_seconds ago (at least seven days).
+-- Enqueueing with such a job's key then creates a new job. The cursor works as in retention_batch().
 CREATE FUNCTION durable.remove_expired_keys(ttl_seconds bigint, contract text, after_work uuid, max_rows integer)
     RETURNS TABLE (last_work uuid, examined integer, removed integer)
     LANGUAGE plpgsql SECURITY DEFINER
@@ -235,19 +270,25 @@ BEGIN
     PERFORM pg_catalog.pg_advisory_xact_lock_shared(durable.epoch_lock_key());
     candidates := durable.retention_batch(contract, true, cutoff, after_work, max_rows);
     removed := 0;
-    FOR scope, batch IN SELECT k.s, array_agg(k.id) FROM unnest(candidates.scopes, candidates.jobs) k (s, id) GROUP BY k.s
+    FOR scope, batch IN SELECT k.s, array_agg(k.id)
+                        FROM unnest(candidates.scopes, candidates.jobs) k (s, id)
+                        GROUP BY k.s
         LOOP
             -- Lock before looking for conflicts, because a webhook may add one concurrently.
             expired := ARRAY(SELECT w.work_id
                              FROM (SELECT scope, unnest(batch)) k (s, id), durable.work w
-                             WHERE w.scope_key = ANY (ARRAY [k.s]) AND w.work_id = k.id AND w.payload IS NULL AND w.finished_at < cutoff
+                             WHERE w.scope_key = ANY (ARRAY [k.s]) AND w.work_id = k.id AND w.payload IS NULL
+                               AND w.finished_at < cutoff
                                -- The key of a schedule's week or month outlives that period.
                                AND (w.finished_at < now() - interval '35 days' OR w.idempotency_key !~ '@\d{4}-W?\d\d$')
                                  FOR NO KEY UPDATE OF w SKIP LOCKED);
             expired := ARRAY(SELECT pg_catalog.unnest(expired)
                              EXCEPT
-                             SELECT c.work_id FROM durable.conflict c WHERE c.scope_key = scope AND c.work_id = ANY (expired));
-            DELETE FROM durable.work w USING (SELECT scope, unnest(expired)) k (s, id) WHERE w.scope_key = ANY (ARRAY [k.s]) AND w.work_id = k.id;
+                             SELECT c.work_id
+                             FROM durable.conflict c
+                             WHERE c.scope_key = scope AND c.work_id = ANY (expired));
+            DELETE FROM durable.work w USING (SELECT scope, unnest(expired)) k (s, id)
+            WHERE w.scope_key = ANY (ARRAY [k.s]) AND w.work_id = k.id;
             PERFORM durable.purge_jobs(scope, expired, false);
             removed := removed + pg_catalog.cardinality(expired);
         END LOOP;
@@ -270,8 +311,9 @@ BEGIN
 END
 $$;
 
--- Deletes one batch of operator commands that are older than ttl_seconds (at least seven days). This is the last phase of a purge,
--- so the last batch also deletes acknowledged foreign operations of the same age, and records that the purge is complete.
+-- Deletes one batch of operator commands that are older than ttl_seconds (at least seven days). This is the last phase
+-- of a purge, so the last batch also deletes acknowledged foreign operations of the same age, and records that the
+-- purge is complete.
 CREATE FUNCTION durable.remove_commands(ttl_seconds bigint, max_rows integer) RETURNS integer
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
@@ -287,18 +329,22 @@ BEGIN
     PERFORM pg_catalog.pg_advisory_xact_lock_shared(durable.epoch_lock_key());
     DELETE
     FROM durable.operator_command c
-    WHERE c.ctid = ANY (ARRAY(SELECT x.ctid FROM durable.operator_command x WHERE x.performed_at < cutoff ORDER BY x.performed_at LIMIT max_rows));
+    WHERE c.ctid = ANY (ARRAY(SELECT x.ctid
+                              FROM durable.operator_command x
+                              WHERE x.performed_at < cutoff
+                              ORDER BY x.performed_at LIMIT max_rows));
     GET DIAGNOSTICS removed = ROW_COUNT;
     IF removed < max_rows THEN
         DELETE FROM durable.unmatched_outcome u WHERE u.acknowledged_at < cutoff;
-        INSERT INTO durable.last_purge DEFAULT VALUES ON CONFLICT (singleton) DO UPDATE SET completed_at = excluded.completed_at;
+        INSERT INTO durable.last_purge DEFAULT VALUES
+        ON CONFLICT (singleton) DO UPDATE SET completed_at = excluded.completed_at;
     END IF;
     RETURN removed;
 END
 $$;
 
--- Deletes workers that have sent no heartbeat for ttl_seconds and hold no unexpired lease. If such a worker is still alive, it
--- registers again.
+-- Deletes workers that have sent no heartbeat for ttl_seconds and hold no unexpired lease. If such a worker is still
+-- alive, it registers again.
 CREATE FUNCTION durable.remove_workers(ttl_seconds bigint, max_rows integer) RETURNS integer
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
@@ -332,9 +378,9 @@ BEGIN
 END
 $$;
 
--- Erases one job: purges it immediately, and removes its references, and its fingerprint and provider key, which could be used to guess
--- the payload. Returns no row if the job does not exist. The column refusal explains why the job cannot be erased, and is null on
--- success.
+-- Erases one job: purges it immediately, and removes its references, and its fingerprint and provider key, which could
+-- be used to guess the payload. Returns no row if the job does not exist. The column refusal explains why the job
+-- cannot be erased, and is null on success.
 CREATE FUNCTION durable.erase_work(scope_name text, job_contract text, job_key text, erased_by text, erase_reason text)
     RETURNS TABLE (job uuid, refusal text)
     LANGUAGE plpgsql SECURITY DEFINER
@@ -349,12 +395,17 @@ DECLARE
     is_erased boolean;
 BEGIN
     PERFORM pg_advisory_xact_lock_shared(durable.epoch_lock_key());
-    SELECT s.scope_key, CASE WHEN s.moved_at IS NOT NULL THEN 'moved' END INTO scope, refusal FROM durable.scope s WHERE s.scope_id = scope_name;
+    SELECT s.scope_key, CASE WHEN s.moved_at IS NOT NULL THEN 'moved' END
+    INTO scope, refusal
+    FROM durable.scope s
+    WHERE s.scope_id = scope_name;
     IF refusal IS NOT NULL THEN
         RETURN NEXT;
         RETURN;
     END IF;
-    SELECT w.work_id, w.fingerprint = '' AND NOT EXISTS (SELECT FROM durable.outcome o WHERE o.scope_key = scope AND o.work_id = w.work_id)
+    SELECT w.work_id,
+           w.fingerprint = ''
+               AND NOT EXISTS (SELECT FROM durable.outcome o WHERE o.scope_key = scope AND o.work_id = w.work_id)
     INTO job, is_erased
     FROM durable.work w
     WHERE w.scope_key = scope AND w.idempotency_key = job_key AND w.contract_name = job_contract
@@ -374,17 +425,20 @@ BEGIN
     IF refusal IS NULL AND NOT is_erased THEN
         DELETE FROM durable.operator_command c WHERE (c.scope_key = scope) IS TRUE AND c.work_id = job;
         PERFORM durable.purge_jobs(scope, ARRAY [job], false);
-        UPDATE durable.work w SET fingerprint = '', provider_key = DEFAULT WHERE w.scope_key = scope AND w.work_id = job;
-        INSERT INTO durable.operator_command (scope_key, command_id, fingerprint, kind, work_id, actor, reason, affected)
+        UPDATE durable.work w
+        SET fingerprint = '', provider_key = DEFAULT
+        WHERE w.scope_key = scope AND w.work_id = job;
+        INSERT INTO durable.operator_command (scope_key, command_id, fingerprint, kind, work_id,
+                                              actor, reason, affected)
         VALUES (scope, gen_random_uuid(), sha256(''), 'erase_work', job, erased_by, erase_reason, 1);
     END IF;
     RETURN NEXT;
 END
 $$;
 
--- Erases a disabled or moved scope in steps. Each call deletes up to 1,000 jobs. When no job remains, the call deletes the scope's other
--- data and returns null as last_work. No tombstones are needed, because a disabled scope accepts no new jobs. Returns no row if
--- the scope does not exist.
+-- Erases a disabled or moved scope in steps. Each call deletes up to 1,000 jobs. When no job remains, the call deletes
+-- the scope's other data and returns null as last_work. No tombstones are needed, because a disabled scope accepts no
+-- new jobs. Returns no row if the scope does not exist.
 CREATE FUNCTION durable.erase_scope(scope_name text, after_work uuid, erased_by text, erase_reason text)
     RETURNS TABLE (refusal text, erased integer, last_work uuid)
     LANGUAGE plpgsql SECURITY DEFINER
@@ -399,7 +453,8 @@ DECLARE
     owned text;
 BEGIN
     PERFORM pg_advisory_xact_lock_shared(durable.epoch_lock_key());
-    SELECT s.scope_key, CASE WHEN s.disabled_at IS NULL AND s.moved_at IS NULL THEN 'the scope is not disabled or moved' END
+    SELECT s.scope_key,
+           CASE WHEN s.disabled_at IS NULL AND s.moved_at IS NULL THEN 'the scope is not disabled or moved' END
     INTO scope, refusal
     FROM durable.scope s
     WHERE s.scope_id = scope_name;
@@ -407,15 +462,18 @@ BEGIN
         RETURN;
     ELSIF refusal IS NULL THEN
         PERFORM durable.lock_exclusively(scope, interval '60 seconds');
-        -- Once a moved scope starts to lose its keys, it must not come back. Being disabled after the move makes its mark permanent.
+        -- Once a moved scope starts to lose its keys, it must not come back. Being disabled after the move makes its
+        -- mark permanent.
         UPDATE durable.scope s
         SET (disabled_at, disabled_by, disable_reason) = (clock_timestamp(), erased_by, 'erased after it had moved')
         WHERE s.scope_key = scope AND s.moved_at IS NOT NULL AND s.disabled_at IS NULL;
         refusal := CASE
             WHEN EXISTS (SELECT FROM durable.scope s WHERE s.scope_key = scope AND s.moved_at IS NOT NULL) THEN NULL
-            WHEN EXISTS (SELECT FROM durable.scope s WHERE s.scope_key = scope AND s.disabled_at IS NULL) THEN 'the scope is not disabled or moved'
+            WHEN EXISTS (SELECT FROM durable.scope s WHERE s.scope_key = scope AND s.disabled_at IS NULL)
+                THEN 'the scope is not disabled or moved'
             WHEN EXISTS (SELECT FROM durable.dispatch d WHERE d.scope_key = scope) THEN 'the scope has unfinished jobs'
-            WHEN EXISTS (SELECT FROM durable.conflict c WHERE c.scope_key = scope) THEN 'a conflict is not acknowledged' END;
+            WHEN EXISTS (SELECT FROM durable.conflict c WHERE c.scope_key = scope)
+                THEN 'a conflict is not acknowledged' END;
     END IF;
     IF refusal IS NOT NULL THEN
         RETURN NEXT;
@@ -428,7 +486,8 @@ BEGIN
                    LIMIT 1000);
     erased := cardinality(batch);
     last_work := batch[erased];
-    DELETE FROM durable.work w USING (SELECT scope, unnest(batch)) k (s, id) WHERE w.scope_key = ANY (ARRAY [k.s]) AND w.work_id = k.id;
+    DELETE FROM durable.work w USING (SELECT scope, unnest(batch)) k (s, id)
+    WHERE w.scope_key = ANY (ARRAY [k.s]) AND w.work_id = k.id;
     DELETE FROM durable.operator_command c WHERE (c.scope_key = scope) IS TRUE AND c.work_id = ANY (batch);
     PERFORM durable.purge_jobs(scope, batch, false);
     IF erased = 0 THEN

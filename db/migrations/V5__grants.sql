@@ -3,13 +3,14 @@
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
 SET LOCAL citus.enable_ddl_propagation = off;
 
--- Records which database role is the dispatcher, the runtime, and so on. Each service role is granted SELECT on its own column
--- of this view. Unlike a stored role name, a column privilege survives the renaming of the role. It also cannot be granted
--- accidentally by GRANT ON ALL TABLES or by default privileges.
+-- Records which database role is the dispatcher, the runtime, and so on. Each service role is granted SELECT on its own
+-- column of this view. Unlike a stored role name, a column privilege survives the renaming of the role. It also cannot
+-- be granted accidentally by GRANT ON ALL TABLES or by default privileges.
 CREATE VIEW durable.service_role WITH (security_invoker = true) AS
 SELECT true AS dispatcher, true AS runtime, true AS operator, true AS retention, true AS viewer;
 
-COMMENT ON VIEW durable.service_role IS 'Identifies the service roles: each has a privilege on the column of its service.';
+COMMENT ON VIEW durable.service_role IS
+    'Identifies the service roles: each has a privilege on the column of its service.';
 
 CREATE VIEW durable.service_grant WITH (security_invoker = true) AS
 SELECT g.service, g.privilege, pg_catalog.string_to_array(g.columns, ' ') AS columns, g.object
@@ -62,7 +63,8 @@ FROM (VALUES
           ('runtime', 'is_held', 'EXECUTE', NULL),
           ('runtime', 'live_worker', 'SELECT', NULL),
           ('runtime', 'label', 'INSERT', NULL),
-          ('runtime', 'operator_command', 'INSERT', 'scope_key command_id fingerprint kind work_id actor reason affected arguments'),
+          ('runtime', 'operator_command', 'INSERT',
+           'scope_key command_id fingerprint kind work_id actor reason affected arguments'),
           ('runtime', 'operator_command', 'SELECT', NULL),
           ('runtime', 'ordering', 'DELETE', NULL),
           ('runtime', 'ordering', 'INSERT', NULL),
@@ -113,8 +115,8 @@ FROM (VALUES
           ('runtime', 'work', 'INSERT', NULL),
           ('runtime', 'work', 'SELECT', NULL),
           ('runtime', 'work', 'UPDATE',
-           'finished_at deadline_at not_before cancel_requested_at revision failover_no final_state effect rank rejected yes_reported reference code'
-               ' ordering_position'),
+           'finished_at deadline_at not_before cancel_requested_at revision failover_no final_state effect rank '
+           'rejected yes_reported reference code ordering_position'),
           ('runtime', 'work_event', 'INSERT', NULL),
           ('runtime', 'work_event', 'SELECT', NULL),
           ('runtime', 'work_history', 'SELECT', NULL),
@@ -176,7 +178,8 @@ FROM (VALUES
           ('operator', 'lock_ordering_keys', 'EXECUTE', NULL),
           ('operator', 'open_conflict', 'SELECT', NULL),
           ('operator', 'open_foreign_operation', 'SELECT', NULL),
-          ('operator', 'operator_command', 'INSERT', 'scope_key command_id fingerprint kind work_id actor reason affected arguments'),
+          ('operator', 'operator_command', 'INSERT',
+           'scope_key command_id fingerprint kind work_id actor reason affected arguments'),
           ('operator', 'operator_command', 'SELECT', NULL),
           ('operator', 'ordering', 'DELETE', NULL),
           ('operator', 'ordering', 'INSERT', NULL),
@@ -223,8 +226,8 @@ FROM (VALUES
           ('operator', 'unmatched_outcome', 'UPDATE', 'check_at acknowledged_at actor reason'),
           ('operator', 'work', 'SELECT', NULL),
           ('operator', 'work', 'UPDATE',
-           'finished_at deadline_at not_before cancel_requested_at revision failover_no final_state effect rank rejected yes_reported reference code'
-               ' ordering_position'),
+           'finished_at deadline_at not_before cancel_requested_at revision failover_no final_state effect rank '
+           'rejected yes_reported reference code ordering_position'),
           ('operator', 'work_event', 'INSERT', NULL),
           ('operator', 'work_event', 'SELECT', NULL),
           ('operator', 'work_history', 'SELECT', NULL),
@@ -296,6 +299,7 @@ FROM (VALUES
           ('retention', 'service_role', 'SELECT', 'retention')
      ) AS g (service, object, privilege, columns);
 
-COMMENT ON VIEW durable.service_grant IS 'The exact privileges of each service role. A null column list means all columns.';
+COMMENT ON VIEW durable.service_grant IS
+    'The exact privileges of each service role. A null column list means all columns.';
 
 REVOKE ALL ON durable.service_grant, durable.service_role FROM PUBLIC;

@@ -24,13 +24,15 @@ CREATE TABLE durable.outcome
 );
 
 COMMENT ON TABLE durable.outcome IS
-    'Facts from webhooks, settlement reports, late attempts, reconcilers, operators and failovers. Rows are only added, under the job''s locks.';
+    'Facts from webhooks, settlement reports, late attempts, reconcilers, operators and failovers. '
+    'Rows are only added, under the job''s locks.';
 COMMENT ON COLUMN durable.outcome.entry IS 'The position among the outcomes of the job, starting at 1.';
 COMMENT ON COLUMN durable.outcome.lease_generation IS 'The attempt that reported the fact, or 0 if there is none.';
 COMMENT ON COLUMN durable.outcome.revision IS 'The revision of the job at which the fact was added.';
 COMMENT ON COLUMN durable.outcome.reference IS 'The id of the operation at the provider.';
 COMMENT ON COLUMN durable.outcome.provider_safety IS
-    'With destination, window_start and window_end, the declaration of a late or lost attempt, or of a reconciler that found no effect.';
+    'With destination, window_start and window_end, the declaration of a late or lost attempt, or of a reconciler '
+    'that found no effect.';
 
 -- Finds a job by an operation. The index omits scope_key, so that the planner cannot use it to scan a scope.
 CREATE INDEX outcome_reference_idx ON durable.outcome (reference) WHERE reference IS NOT NULL;
@@ -66,17 +68,21 @@ COMMENT ON COLUMN durable.unmatched_outcome.scope_key IS '0 for a line of a sett
 COMMENT ON COLUMN durable.unmatched_outcome.contracts IS
     'The name of the job''s contract. A settlement report can cover several, which are separated by commas.';
 COMMENT ON COLUMN durable.unmatched_outcome.provider_key IS 'Null if the fact names its job only by the reference.';
-COMMENT ON COLUMN durable.unmatched_outcome.check_at IS 'When a worker next looks for the job. Null once the fact is acknowledged.';
+COMMENT ON COLUMN durable.unmatched_outcome.check_at IS
+    'When a worker next looks for the job. Null once the fact is acknowledged.';
 
 CREATE INDEX unmatched_outcome_check_at_idx ON durable.unmatched_outcome (check_at) WHERE check_at IS NOT NULL;
 CREATE INDEX unmatched_outcome_open_idx ON durable.unmatched_outcome (recorded_at) WHERE acknowledged_at IS NULL;
-CREATE INDEX unmatched_outcome_acknowledged_idx ON durable.unmatched_outcome (acknowledged_at) WHERE acknowledged_at IS NOT NULL;
+CREATE INDEX unmatched_outcome_acknowledged_idx ON durable.unmatched_outcome (acknowledged_at)
+    WHERE acknowledged_at IS NOT NULL;
 
 -- Keeps each fact once. The predicate is always true, and keeps the planner from scanning a scope with this index.
-CREATE UNIQUE INDEX unmatched_outcome_fact_key ON durable.unmatched_outcome (scope_key, provider_key, reference, contracts, kind, lease_generation)
+CREATE UNIQUE INDEX unmatched_outcome_fact_key
+    ON durable.unmatched_outcome (scope_key, provider_key, reference, contracts, kind, lease_generation)
     NULLS NOT DISTINCT WHERE source IS NOT NULL;
 
--- Finds the facts of a job. It lacks scope_key, so that a lookup need not offer the planner the primary key as an alternative.
+-- Finds the facts of a job. It lacks scope_key, so that a lookup need not offer the planner the primary key as an
+-- alternative.
 CREATE INDEX unmatched_outcome_job_idx ON durable.unmatched_outcome (provider_key, reference);
 
 CREATE VIEW durable.due_unmatched_outcome AS
@@ -84,7 +90,8 @@ SELECT scope_key, id, check_at
 FROM durable.unmatched_outcome u
 WHERE (SELECT s.moved_at FROM durable.scope s WHERE s.scope_key = u.scope_key) IS NULL;
 
-COMMENT ON VIEW durable.due_unmatched_outcome IS 'Unmatched facts in all scopes, without application data. For the dispatcher role.';
+COMMENT ON VIEW durable.due_unmatched_outcome IS
+    'Unmatched facts in all scopes, without application data. For the dispatcher role.';
 
 CREATE TABLE durable.conflict
 (
@@ -97,7 +104,8 @@ CREATE TABLE durable.conflict
 );
 
 COMMENT ON TABLE durable.conflict IS
-    'Outcomes that contradict the record of their job. Acknowledging deletes the row; the outcome and the history remain.';
+    'Outcomes that contradict the record of their job. '
+    'Acknowledging deletes the row; the outcome and the history remain.';
 
 DO
 $$
@@ -122,14 +130,22 @@ $$
         rule record;
     BEGIN
         FOR rule IN SELECT *
-                    FROM (VALUES ('operator_command', $c$actor IN ('application', 'reconciler') AND kind IN ('cancel', 'reschedule', 'reconcile')$c$),
-                                 ('work_event', $c$(actor IS NULL OR actor IN ('application', 'reconciler', 'settlement', 'store', 'worker', 'workers'))
+                    FROM (VALUES ('operator_command',
+                                  $c$actor IN ('application', 'reconciler')
+                                     AND kind IN ('cancel', 'reschedule', 'reconcile')$c$),
+                                 ('work_event',
+                                  $c$(actor IS NULL
+                                         OR actor IN ('application', 'reconciler', 'settlement', 'store', 'worker',
+                                                      'workers'))
                                      AND event NOT IN ('acknowledge', 'correct', 'disable_scope', 'no_data_loss',
                                                        'resolve', 'retry', 'retry_call')$c$),
                                  ('outcome', $c$source <> 'operator'$c$),
-                                 ('unmatched_outcome', $c$source <> 'operator' AND actor IS NULL AND acknowledged_at IS NULL$c$)) AS r (table_name, is_own)
+                                 ('unmatched_outcome',
+                                  $c$source <> 'operator' AND actor IS NULL AND acknowledged_at IS NULL$c$))
+                             AS r (table_name, is_own)
             LOOP
-                EXECUTE format('CREATE POLICY own_entries ON durable.%I AS RESTRICTIVE FOR INSERT WITH CHECK ((%s) OR %s)', rule.table_name, rule.is_own,
+                EXECUTE format('CREATE POLICY own_entries ON durable.%I AS RESTRICTIVE FOR INSERT '
+                               'WITH CHECK ((%s) OR %s)', rule.table_name, rule.is_own,
                     $c$pg_catalog.has_column_privilege('durable.service_role'::regclass, 'operator', 'SELECT')$c$);
             END LOOP;
     END
@@ -140,18 +156,22 @@ SELECT scope_key, work_id, entry, kind
 FROM durable.conflict c
 WHERE (SELECT s.moved_at FROM durable.scope s WHERE s.scope_key = c.scope_key) IS NULL;
 
-COMMENT ON VIEW durable.open_conflict IS 'Unacknowledged conflicts in all scopes, without application data. For operators.';
+COMMENT ON VIEW durable.open_conflict IS
+    'Unacknowledged conflicts in all scopes, without application data. For operators.';
 
--- A webhook without a provider key can overtake the attempt that names its reference, so it is listed only after a minute.
+-- A webhook without a provider key can overtake the attempt that names its reference, so it is listed only after a
+-- minute.
 CREATE VIEW durable.open_foreign_operation AS
-SELECT (SELECT s.scope_id FROM durable.scope s WHERE s.scope_key = u.scope_key) AS scope_id, u.id, u.source, u.kind, u.code, u.reference,
-       u.provider_key, u.contracts, u.recorded_at
+SELECT (SELECT s.scope_id FROM durable.scope s WHERE s.scope_key = u.scope_key) AS scope_id, u.id, u.source, u.kind,
+       u.code, u.reference, u.provider_key, u.contracts, u.recorded_at
 FROM durable.unmatched_outcome u
 WHERE u.acknowledged_at IS NULL
-  AND (u.provider_key IS NOT NULL OR u.source = 'settlement' OR u.recorded_at <= pg_catalog.now() - interval '1 minute') IS TRUE
+  AND (u.provider_key IS NOT NULL OR u.source = 'settlement'
+           OR u.recorded_at <= pg_catalog.now() - interval '1 minute') IS TRUE
   AND (SELECT s.moved_at FROM durable.scope s WHERE s.scope_key = u.scope_key) IS NULL;
 
-COMMENT ON VIEW durable.open_foreign_operation IS 'Unacknowledged facts without a job in all scopes, without their results. For operators.';
+COMMENT ON VIEW durable.open_foreign_operation IS
+    'Unacknowledged facts without a job in all scopes, without their results. For operators.';
 
 CREATE VIEW durable.all_provider_keys AS
 SELECT provider_key, scope_key, work_id, contract_name
@@ -162,17 +182,21 @@ COMMENT ON VIEW durable.all_provider_keys IS 'Finds the job of a settlement line
 
 CREATE VIEW durable.all_references AS
 SELECT r.reference, r.scope_key, r.work_id,
-       (SELECT w.contract_name FROM durable.work w WHERE w.scope_key = r.scope_key AND w.work_id = r.work_id) AS contract_name
+       (SELECT w.contract_name
+        FROM durable.work w
+        WHERE w.scope_key = r.scope_key AND w.work_id = r.work_id) AS contract_name
 FROM (SELECT reference, scope_key, work_id FROM durable.permit
       UNION ALL
       SELECT reference, scope_key, work_id FROM durable.outcome) r
 WHERE (SELECT s.moved_at FROM durable.scope s WHERE s.scope_key = r.scope_key) IS NULL;
 
-COMMENT ON VIEW durable.all_references IS 'Like all_provider_keys, for a line that names its job only by the reference.';
+COMMENT ON VIEW durable.all_references IS
+    'Like all_provider_keys, for a line that names its job only by the reference.';
 
--- Returns the jobs that an unmatched fact names: the one with its provider key or, if it has none, those with its reference. It
--- runs as the owner, because a fact without a scope can name a job of any scope.
-CREATE FUNCTION durable.jobs_of_outcome(outcome_scope bigint, outcome_id uuid) RETURNS TABLE (job_scope_key bigint, job_id uuid)
+-- Returns the jobs that an unmatched fact names: the one with its provider key or, if it has none, those with its
+-- reference. It runs as the owner, because a fact without a scope can name a job of any scope.
+CREATE FUNCTION durable.jobs_of_outcome(outcome_scope bigint, outcome_id uuid)
+    RETURNS TABLE (job_scope_key bigint, job_id uuid)
     LANGUAGE plpgsql STABLE SECURITY DEFINER ROWS 1
     SET search_path = pg_catalog, pg_temp
     SET enable_seqscan = off
@@ -183,9 +207,13 @@ BEGIN
     RETURN QUERY
         SELECT DISTINCT j.scope_key, j.work_id
         FROM durable.unmatched_outcome u,
-             LATERAL (SELECT k.scope_key, k.work_id, k.contract_name FROM durable.all_provider_keys k WHERE k.provider_key = u.provider_key
+             LATERAL (SELECT k.scope_key, k.work_id, k.contract_name
+                      FROM durable.all_provider_keys k
+                      WHERE k.provider_key = u.provider_key
                       UNION ALL
-                      SELECT r.scope_key, r.work_id, r.contract_name FROM durable.all_references r WHERE u.provider_key IS NULL AND r.reference = u.reference
+                      SELECT r.scope_key, r.work_id, r.contract_name
+                      FROM durable.all_references r
+                      WHERE u.provider_key IS NULL AND r.reference = u.reference
                       OFFSET 0) j
         WHERE u.scope_key = outcome_scope AND u.id = outcome_id
           AND u.scope_key IN (0, j.scope_key) AND j.contract_name = ANY (string_to_array(u.contracts, ','));
@@ -194,8 +222,9 @@ $$;
 
 -- A fact without a scope is visible together with the job that it names.
 CREATE POLICY job_visibility ON durable.unmatched_outcome
-    USING (CASE WHEN scope_key = 0 THEN EXISTS (SELECT FROM durable.jobs_of_outcome(scope_key, id) j
-                                                WHERE j.job_scope_key = ANY (nullif(current_setting('durable.scopes', true), '')::bigint[])) END)
+    USING (CASE WHEN scope_key = 0 THEN EXISTS (
+        SELECT FROM durable.jobs_of_outcome(scope_key, id) j
+        WHERE j.job_scope_key = ANY (nullif(current_setting('durable.scopes', true), '')::bigint[])) END)
     WITH CHECK (false);
 
 REVOKE ALL ON ALL FUNCTIONS IN SCHEMA durable FROM PUBLIC;

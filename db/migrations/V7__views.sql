@@ -2,10 +2,11 @@
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
 SET LOCAL citus.enable_ddl_propagation = off;
 
--- Workers poll this view for due jobs. It reads with the owner's privileges, so it bypasses row-level security and shows all
--- scopes. For that reason, it exposes no application data.
+-- Workers poll this view for due jobs. It reads with the owner's privileges, so it bypasses row-level security and
+-- shows all scopes. For that reason, it exposes no application data.
 CREATE VIEW durable.dispatch_queue AS
-SELECT state, moved, failover_no, contract_key, scope_key, rank, due_at, lease_generation, lease_expires_at, reconcile_at, work_id, blocked,
+SELECT state, moved, failover_no, contract_key, scope_key, rank, due_at, lease_generation, lease_expires_at,
+       reconcile_at, work_id, blocked,
        least(deadline_at, repeat_until) AS expires_at,
        CASE WHEN due_at > horizon THEN due_at ELSE '-infinity' END AS deferred_until,
        (state = 'ready' AND (lease_generation > 0 OR due_at > coalesce(not_before, horizon))) IS TRUE AS may_be_retrying
@@ -13,7 +14,8 @@ FROM durable.dispatch;
 
 COMMENT ON VIEW durable.dispatch_queue IS 'Scheduling data of unfinished jobs in all scopes, for polls and searches.';
 
--- Makes the deferred jobs that are due within ten seconds visible to polls and claims, and returns their number. Skips locked jobs.
+-- Makes the deferred jobs that are due within ten seconds visible to polls and claims, and returns their number. Skips
+-- locked jobs.
 CREATE FUNCTION durable.promote_jobs(max_jobs integer) RETURNS integer
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
@@ -27,7 +29,8 @@ BEGIN
     SET horizon = until
     WHERE d.ctid = ANY (ARRAY(SELECT x.ctid
                               FROM durable.dispatch x,
-                                   LATERAL (SELECT CASE WHEN x.due_at > x.horizon THEN x.due_at ELSE '-infinity' END) AS j (deferred_until)
+                                   LATERAL (SELECT CASE WHEN x.due_at > x.horizon THEN x.due_at ELSE '-infinity' END)
+                                       AS j (deferred_until)
                               WHERE x.state = 'ready' AND NOT x.blocked
                                 AND NOT x.moved
                                 AND x.failover_no = (SELECT s.failover_no FROM durable.server s)
@@ -42,10 +45,14 @@ $$;
 CREATE VIEW durable.cleared_work AS
 SELECT d.moved, d.scope_key, d.work_id
 FROM durable.failover f,
-     LATERAL (SELECT moved, scope_key, work_id FROM durable.dispatch WHERE failover_id = f.failover_id AND state <> 'leased' OFFSET 0) d
+     LATERAL (SELECT moved, scope_key, work_id
+              FROM durable.dispatch
+              WHERE failover_id = f.failover_id AND state <> 'leased'
+              OFFSET 0) d
 WHERE f.confirmed_at IS NOT NULL;
 
-COMMENT ON VIEW durable.cleared_work IS 'Jobs that got a loss before the workers had confirmed its failover, for the dispatcher role.';
+COMMENT ON VIEW durable.cleared_work IS
+    'Jobs that got a loss before the workers had confirmed its failover, for the dispatcher role.';
 
 CREATE VIEW durable.due_completion_event AS
 SELECT scope_key, work_id, revision, contract_key, due_at, moved
@@ -66,7 +73,8 @@ FROM durable.work
 WHERE enqueued_at > '-infinity';
 
 COMMENT ON VIEW durable.all_work IS 'The identities of the jobs of all scopes. For operators and retention.';
-COMMENT ON COLUMN durable.all_work.tombstone IS '1 if the job is purged, and otherwise 0. PostgreSQL would not match a boolean to the index.';
+COMMENT ON COLUMN durable.all_work.tombstone IS
+    '1 if the job is purged, and otherwise 0. PostgreSQL would not match a boolean to the index.';
 
 CREATE VIEW durable.all_labels AS
 SELECT value, scope_key, work_id
@@ -76,13 +84,17 @@ COMMENT ON VIEW durable.all_labels IS 'The label values of the jobs of all scope
 
 CREATE VIEW durable.latest_failover WITH (security_invoker = true) AS
 SELECT (SELECT s.failover_no FROM durable.server s WHERE s.singleton) AS failover_no,
-       (SELECT f.failover_id FROM durable.failover f WHERE NOT f.sends_intact ORDER BY f.failover_id DESC LIMIT 1) AS lossy_failover_no;
+       (SELECT f.failover_id
+        FROM durable.failover f
+        WHERE NOT f.sends_intact
+        ORDER BY f.failover_id DESC LIMIT 1) AS lossy_failover_no;
 
 COMMENT ON VIEW durable.latest_failover IS 'The latest failovers. A job with a lower number may have lost an attempt.';
 
 -- A job's row does not change with a failover or the passing of time. These views derive no effect: they show
--- the one that the library has stored, except that a "no" which awaits a review is not yet known. The library's readers then
--- consult the job's facts. Each failover advances the revision by 1000, so that the values of lost transactions are not used again.
+-- the one that the library has stored, except that a "no" which awaits a review is not yet known. The library's readers
+-- then consult the job's facts. Each failover advances the revision by 1000, so that the values of lost transactions
+-- are not used again.
 CREATE VIEW durable.unfinished_work WITH (security_invoker = true) AS
 SELECT d.scope_key, d.work_id, d.contract_key,
        s.state,
@@ -95,19 +107,21 @@ SELECT d.scope_key, d.work_id, d.contract_key,
            WHEN d.attempt > 0 OR d.due_at > pg_catalog.statement_timestamp() THEN 'retrying'
            ELSE 'queued' END AS status,
        d.reason::text AS reason,
-       CASE WHEN d.effect = 'no' AND (d.state = 'leased' OR l.awaits_review) THEN 'unknown' ELSE d.effect::text END AS effect,
+       CASE WHEN d.effect = 'no' AND (d.state = 'leased' OR l.awaits_review) THEN 'unknown'
+            ELSE d.effect::text END AS effect,
        d.effect = 'unknown' OR d.effect = 'no' AND l.awaits_review AS ambiguous,
        (d.state <> 'leased' AND d.failover_no = t.failover_no AND d.failover_id IS NULL) IS TRUE AS is_current,
        CASE
            WHEN d.effect = 'no' AND d.failover_no < t.lossy_failover_no THEN t.lossy_failover_no
            WHEN d.effect = 'unknown' THEN d.failover_id END AS failover_id,
        d.revision + 1000 * (t.failover_no - coalesce(d.enqueue_failover_no, d.failover_no)) AS revision,
-       d.rejected, d.reference, d.attempt, d.due_at, d.lease_generation, d.lease_owner, d.leased_at, d.lease_expires_at, d.deadline_at,
-       d.not_before, d.repeat_until, d.cancel_requested_at, d.blocked
+       d.rejected, d.reference, d.attempt, d.due_at, d.lease_generation, d.lease_owner, d.leased_at,
+       d.lease_expires_at, d.deadline_at, d.not_before, d.repeat_until, d.cancel_requested_at, d.blocked
 FROM durable.dispatch d,
      durable.latest_failover t,
      LATERAL (SELECT CASE
-                         WHEN d.reason = 'awaiting_outcome' AND d.due_at > pg_catalog.statement_timestamp() THEN 'pending'
+                         WHEN d.reason = 'awaiting_outcome' AND d.due_at > pg_catalog.statement_timestamp()
+                             THEN 'pending'
                          ELSE d.state::text END AS state) s,
      LATERAL (SELECT (d.failover_no < t.lossy_failover_no) IS TRUE AS awaits_review) l
 WHERE (NOT d.moved) IS TRUE;
@@ -126,33 +140,45 @@ FROM durable.work w,
      durable.latest_failover t,
      LATERAL (SELECT (w.effect = 'no' AND w.failover_no < t.lossy_failover_no) IS TRUE AS awaits_review) l;
 
-COMMENT ON VIEW durable.finished_work IS 'The work table with the current effect of finished jobs. Other jobs have nulls.';
+COMMENT ON VIEW durable.finished_work IS
+    'The work table with the current effect of finished jobs. Other jobs have nulls.';
 
 -- OFFSET 0 and LIMIT 1 force one lookup per job. With stale statistics, a plain join can scan the whole scope.
 CREATE VIEW durable.work_state WITH (security_invoker = true) AS
-SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_key, w.provider_key, w.enqueued_at, w.purged, w.description,
+SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_key, w.provider_key, w.enqueued_at,
+       w.purged, w.description,
        coalesce(d.state, w.final_state::text, applied.state) AS state,
        coalesce(d.status, w.final_state::text, applied.state) AS status,
        d.reason,
-       coalesce(waiting.effect, d.effect, w.effect, CASE WHEN w.final_state = 'succeeded' OR applied.state IS NOT NULL THEN 'yes' END) AS effect,
-       CASE WHEN w.effect IS NULL THEN coalesce(d.reference, applied.reference, w.reference) ELSE w.reference END AS reference,
+       coalesce(waiting.effect, d.effect, w.effect,
+                CASE WHEN w.final_state = 'succeeded' OR applied.state IS NOT NULL THEN 'yes' END) AS effect,
+       CASE WHEN w.effect IS NULL THEN coalesce(d.reference, applied.reference, w.reference)
+            ELSE w.reference END AS reference,
        coalesce(w.code, d.reason, attempted.code) AS code,
        attempted.code AS attempt_code,
        coalesce(d.rejected, w.rejected, false) AS rejected,
        coalesce(d.revision, w.revision, 0) AS revision,
        coalesce(d.attempt, CASE WHEN applied.is_last THEN applied.attempt END,
-                (SELECT max(p.attempt) FROM durable.permit p WHERE p.scope_key = w.scope_key AND p.work_id = w.work_id), 0) AS attempt,
+                (SELECT max(p.attempt) FROM durable.permit p WHERE p.scope_key = w.scope_key AND p.work_id = w.work_id),
+                0) AS attempt,
        coalesce(CASE WHEN applied.is_last THEN applied.provider_safety END,
-                (SELECT p.provider_safety FROM durable.permit p WHERE p.scope_key = w.scope_key AND p.work_id = w.work_id AND p.lease_owner IS NOT NULL
+                (SELECT p.provider_safety
+                 FROM durable.permit p
+                 WHERE p.scope_key = w.scope_key AND p.work_id = w.work_id AND p.lease_owner IS NOT NULL
                  ORDER BY p.lease_generation DESC LIMIT 1)) AS declared_safety,
        d.due_at, d.lease_generation, d.lease_owner, d.lease_expires_at, w.ordering_key, d.blocked IS TRUE AS blocked,
        coalesce(d.deadline_at, w.deadline_at) AS deadline_at, coalesce(d.not_before, w.not_before) AS not_before,
        d.repeat_until, coalesce(d.cancel_requested_at, w.cancel_requested_at) AS cancel_requested_at,
        d.is_current IS TRUE AND waiting.effect IS NULL AS is_current,
-       d.ambiguous IS TRUE AS ambiguous, coalesce(w.finished_at, CASE WHEN applied.is_last THEN applied.settled_at END) AS finished_at
+       d.ambiguous IS TRUE AS ambiguous,
+       coalesce(w.finished_at, CASE WHEN applied.is_last THEN applied.settled_at END) AS finished_at
 FROM durable.finished_work w
-         LEFT JOIN LATERAL (SELECT * FROM durable.unfinished_work d WHERE d.scope_key = w.scope_key AND d.work_id = w.work_id OFFSET 0) d ON true
-         LEFT JOIN LATERAL (SELECT 'succeeded' AS state, p.reference, p.attempt, p.provider_safety, p.settled_at, p.resolved_at IS NULL AS is_last
+         LEFT JOIN LATERAL (SELECT *
+                            FROM durable.unfinished_work d
+                            WHERE d.scope_key = w.scope_key AND d.work_id = w.work_id
+                            OFFSET 0) d ON true
+         LEFT JOIN LATERAL (SELECT 'succeeded' AS state, p.reference, p.attempt, p.provider_safety, p.settled_at,
+                                   p.resolved_at IS NULL AS is_last
                             FROM durable.permit p
                             WHERE d.work_id IS NULL AND w.final_state IS NULL
                               AND p.scope_key = w.scope_key AND p.work_id = w.work_id AND p.state = 'applied'
@@ -160,22 +186,26 @@ FROM durable.finished_work w
                             LIMIT 1) applied ON true
          LEFT JOIN LATERAL (SELECT p.code
                             FROM durable.permit p
-                            WHERE applied.state IS NULL AND p.scope_key = w.scope_key AND p.work_id = w.work_id AND p.code IS NOT NULL
+                            WHERE applied.state IS NULL AND p.scope_key = w.scope_key AND p.work_id = w.work_id
+                              AND p.code IS NOT NULL
                             ORDER BY p.lease_generation DESC
                             LIMIT 1) attempted ON true
          -- Evidence that was reported before the job existed also awaits a review.
          LEFT JOIN LATERAL (SELECT 'unknown' AS effect
                             FROM durable.unmatched_outcome u
                             WHERE coalesce(d.effect, w.effect) <> 'yes' AND u.provider_key = w.provider_key
-                              AND (u.scope_key IN (0, w.scope_key) AND w.contract_name = ANY (string_to_array(u.contracts, ','))) IS TRUE
+                              AND (u.scope_key IN (0, w.scope_key)
+                                       AND w.contract_name = ANY (string_to_array(u.contracts, ','))) IS TRUE
                             LIMIT 1) waiting ON true;
 
 COMMENT ON VIEW durable.work_state IS
-    'The state of each job. It is null if the job has no dispatch row, final state or applied permit, as in a partial copy of the store.';
-COMMENT ON COLUMN durable.work_state.is_current IS 'Whether the job is waiting, and no failover or unmatched evidence can change its stored effect.';
+    'The state of each job. It is null if the job has no dispatch row, final state or applied permit, as in a partial '
+    'copy of the store.';
+COMMENT ON COLUMN durable.work_state.is_current IS
+    'Whether the job is waiting, and no failover or unmatched evidence can change its stored effect.';
 
--- The columns lease_generation and step order events that have the same time. Final states use the largest integer as their
--- lease generation, so that they sort last. The permits that a purged job keeps are not part of its history.
+-- The columns lease_generation and step order events that have the same time. Final states use the largest integer as
+-- their lease generation, so that they sort last. The permits that a purged job keeps are not part of its history.
 CREATE VIEW durable.work_history WITH (security_invoker = true) AS
 SELECT w.scope_key, w.work_id, w.enqueued_at AS recorded_at, 0 AS lease_generation, 0 AS step, 'enqueued' AS event,
        NULL::text AS code, NULL::text AS actor, NULL::text AS reason
@@ -191,7 +221,9 @@ SELECT h.scope_key, h.work_id, h.recorded_at, h.lease_generation, 1, 'handed_off
 FROM durable.handoff h
 UNION ALL
 SELECT p.scope_key, p.work_id, p.settled_at, p.lease_generation, 2,
-       CASE WHEN p.report = 'applied' THEN 'succeeded' WHEN p.report IN ('not_sent', 'rejected') THEN 'no_effect' ELSE 'unresolved' END,
+       CASE WHEN p.report = 'applied' THEN 'succeeded'
+            WHEN p.report IN ('not_sent', 'rejected') THEN 'no_effect'
+            ELSE 'unresolved' END,
        p.code, NULL, NULL
 FROM durable.permit p
 WHERE p.report IS NOT NULL
@@ -204,7 +236,8 @@ SELECT x.scope_key, x.work_id, x.recorded_at, 0, 5, x.source || '_failed', x.exc
 FROM durable.attempt_error x
 WHERE x.source <> 'attempt'
 UNION ALL
-SELECT p.scope_key, p.work_id, p.resolved_at, 2147483647, 4, 'succeeded', CASE WHEN p.report IS NULL THEN p.code END, NULL, NULL
+SELECT p.scope_key, p.work_id, p.resolved_at, 2147483647, 4, 'succeeded',
+       CASE WHEN p.report IS NULL THEN p.code END, NULL, NULL
 FROM durable.permit p
 WHERE p.state = 'applied'
   AND p.resolved_at IS NOT NULL
@@ -216,7 +249,8 @@ WHERE w.final_state IS NOT NULL
   AND w.payload IS NOT NULL;
 
 COMMENT ON VIEW durable.work_history IS
-    'The history of each job, from work, permit, handoff, work_event and attempt_error. Order by recorded_at, lease_generation, step.';
+    'The history of each job, from work, permit, handoff, work_event and attempt_error. '
+    'Order by recorded_at, lease_generation, step.';
 
 CREATE VIEW durable.pending_callback WITH (security_invoker = true) AS
 SELECT e.scope_key, e.work_id, e.contract_key, e.attempts, e.due_at
@@ -226,10 +260,11 @@ WHERE e.moved IS FALSE
        FROM durable.callback k
        WHERE k.contract_name = (SELECT c.name FROM durable.contract c WHERE c.contract_key = e.contract_key));
 
-COMMENT ON VIEW durable.pending_callback IS 'The completion events of contracts for which a worker has declared a callback.';
+COMMENT ON VIEW durable.pending_callback IS
+    'The completion events of contracts for which a worker has declared a callback.';
 
--- A completion callback or reconciler is failing if one of its last two calls has an error. The view considers two calls
--- because the latest may still be running.
+-- A completion callback or reconciler is failing if one of its last two calls has an error. The view considers two
+-- calls because the latest may still be running.
 CREATE VIEW durable.failing_call WITH (security_invoker = true) AS
 SELECT c.scope_key, c.work_id, c.contract_key, c.source, c.calls, c.due_at, x.exception_class
 FROM (SELECT e.scope_key, e.work_id, e.contract_key, 'callback' AS source, e.attempts AS calls, e.due_at
@@ -253,16 +288,18 @@ COMMENT ON VIEW durable.failing_call IS
 -- Public SQL API: applications join their tables to this view, so its column names and state values are stable.
 -- It filters by scope itself, because the owner bypasses row-level security.
 CREATE VIEW durable.work_status WITH (security_invoker = true) AS
-SELECT o.scope_id AS scope, s.idempotency_key AS key, s.work_id, s.provider_key, c.name AS contract, upper(s.state) AS state,
-       upper(s.effect) AS effect, s.code, s.enqueued_at
+SELECT o.scope_id AS scope, s.idempotency_key AS key, s.work_id, s.provider_key, c.name AS contract,
+       upper(s.state) AS state, upper(s.effect) AS effect, s.code, s.enqueued_at
 FROM durable.work_state s
          JOIN durable.scope o ON o.scope_key = s.scope_key
          JOIN durable.contract c ON c.contract_key = s.contract_key
-WHERE (o.scope_key = ANY ((SELECT nullif(current_setting('durable.scopes', true), '')::bigint[])::bigint[])) IS TRUE AND o.moved_at IS NULL;
+WHERE (o.scope_key = ANY ((SELECT nullif(current_setting('durable.scopes', true), '')::bigint[])::bigint[])) IS TRUE
+  AND o.moved_at IS NULL;
 
 COMMENT ON VIEW durable.work_status IS
     'Job status for applications. Call read_scope() first, and join on scope, key and contract.';
-COMMENT ON COLUMN durable.work_status.effect IS 'Whether the effect has happened: YES, NO or UNKNOWN. A NO is UNKNOWN while the job awaits a review.';
+COMMENT ON COLUMN durable.work_status.effect IS
+    'Whether the effect has happened: YES, NO or UNKNOWN. A NO is UNKNOWN while the job awaits a review.';
 COMMENT ON COLUMN durable.work_status.code IS 'Why the job is waiting, failed or was canceled.';
 
 CREATE FUNCTION durable.read_scope(scope text) RETURNS void
@@ -274,8 +311,10 @@ BEGIN
     PERFORM set_config('durable.scopes', '{' || durable.scope_key(scope) || '}', true);
     IF EXISTS (SELECT FROM durable.scope s WHERE s.scope_key = durable.scope_key(scope) AND s.scope_id <> scope) THEN
         RAISE EXCEPTION 'DUR427 The scope name collides with another scope' USING ERRCODE = 'invalid_parameter_value';
-    ELSIF EXISTS (SELECT FROM durable.scope s WHERE s.scope_key = durable.scope_key(scope) AND s.moved_at IS NOT NULL) THEN
-        RAISE EXCEPTION 'DUR428 The scope has moved to another database' USING ERRCODE = 'object_not_in_prerequisite_state';
+    ELSIF EXISTS (SELECT FROM durable.scope s
+                  WHERE s.scope_key = durable.scope_key(scope) AND s.moved_at IS NOT NULL) THEN
+        RAISE EXCEPTION 'DUR428 The scope has moved to another database'
+            USING ERRCODE = 'object_not_in_prerequisite_state';
     END IF;
 END
 $$;

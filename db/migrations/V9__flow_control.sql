@@ -1,8 +1,9 @@
--- Flow control: pauses, provider limits, circuit breakers and holds. They delay claims without updating the waiting jobs.
+-- Flow control: pauses, provider limits, circuit breakers and holds. They delay claims without updating the waiting
+-- jobs.
 --
--- A worker calls allot_claims(), claims the allotted jobs and calls charge_claims(), all in one round trip. The logic is in
--- functions for two reasons. It must count jobs in scopes that the worker's transaction cannot see. It must also read a
--- provider's state with a new snapshot after locking the provider.
+-- A worker calls allot_claims(), claims the allotted jobs and calls charge_claims(), all in one round trip. The logic
+-- is in functions for two reasons. It must count jobs in scopes that the worker's transaction cannot see. It must also
+-- read a provider's state with a new snapshot after locking the provider.
 --
 -- In this file, scope key 0 means all scopes, and a limit of 0 means unlimited.
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
@@ -24,7 +25,8 @@ CREATE TABLE durable.provider
     CONSTRAINT provider_pk PRIMARY KEY (provider)
 );
 
-COMMENT ON TABLE durable.provider IS 'Provider settings, as declared by workers. The declaration is null for a default provider.';
+COMMENT ON TABLE durable.provider IS
+    'Provider settings, as declared by workers. The declaration is null for a default provider.';
 
 CREATE TABLE durable.provider_contract
 (
@@ -35,7 +37,8 @@ CREATE TABLE durable.provider_contract
 );
 
 COMMENT ON TABLE durable.provider_contract IS
-    'The provider of each contract. It is assigned by name, so that limits also apply to jobs that are already enqueued.';
+    'The provider of each contract. '
+    'It is assigned by name, so that limits also apply to jobs that are already enqueued.';
 
 CREATE TABLE durable.provider_state
 (
@@ -56,14 +59,20 @@ CREATE TABLE durable.provider_state
     CONSTRAINT provider_state_pk PRIMARY KEY (scope_key, provider)
 ) WITH (fillfactor = 50);
 
-COMMENT ON TABLE durable.provider_state IS 'The token bucket, hold and circuit of a provider, or of one scope within it.';
-COMMENT ON COLUMN durable.provider_state.concurrency IS 'With rate and period, an operator''s override of the declared limit.';
+COMMENT ON TABLE durable.provider_state IS
+    'The token bucket, hold and circuit of a provider, or of one scope within it.';
+COMMENT ON COLUMN durable.provider_state.concurrency IS
+    'With rate and period, an operator''s override of the declared limit.';
 COMMENT ON COLUMN durable.provider_state.tokens_used IS 'The tokens consumed and not yet refilled as of charged_at.';
 COMMENT ON COLUMN durable.provider_state.failed_jobs IS
-    'The last 50 jobs that failed a send or were a probe. If such a job fails again, the cause may be the job, so the circuit ignores the failure.';
-COMMENT ON COLUMN durable.provider_state.kept_until IS 'Until this time, claims leave one place under the concurrency limit to a waiting lookup.';
-COMMENT ON COLUMN durable.provider_state.open_until IS 'Null if the circuit is closed, and in the past if it is half-open.';
-COMMENT ON COLUMN durable.provider_state.switched_at IS 'When the circuit last opened or closed. Older attempts do not affect it.';
+    'The last 50 jobs that failed a send or were a probe. '
+    'If such a job fails again, the cause may be the job, so the circuit ignores the failure.';
+COMMENT ON COLUMN durable.provider_state.kept_until IS
+    'Until this time, claims leave one place under the concurrency limit to a waiting lookup.';
+COMMENT ON COLUMN durable.provider_state.open_until IS
+    'Null if the circuit is closed, and in the past if it is half-open.';
+COMMENT ON COLUMN durable.provider_state.switched_at IS
+    'When the circuit last opened or closed. Older attempts do not affect it.';
 
 CREATE TABLE durable.pause
 (
@@ -76,34 +85,42 @@ CREATE TABLE durable.pause
     CONSTRAINT pause_pk PRIMARY KEY (scope_key, provider, contract_name)
 );
 
-COMMENT ON TABLE durable.pause IS 'Jobs that match a row are not claimed. An empty name matches every provider or contract.';
+COMMENT ON TABLE durable.pause IS
+    'Jobs that match a row are not claimed. An empty name matches every provider or contract.';
 
 ALTER TABLE durable.provider_state ENABLE ROW LEVEL SECURITY;
 CREATE POLICY scope_isolation ON durable.provider_state
-    USING ((scope_key = ANY ((SELECT nullif(current_setting('durable.scopes', true), '')::bigint[])::bigint[])) IS TRUE);
+    USING ((scope_key = ANY ((SELECT nullif(current_setting('durable.scopes', true), '')::bigint[])::bigint[]))
+               IS TRUE);
 ALTER TABLE durable.pause ENABLE ROW LEVEL SECURITY;
 CREATE POLICY scope_isolation ON durable.pause
-    USING ((scope_key = ANY ((SELECT nullif(current_setting('durable.scopes', true), '')::bigint[])::bigint[])) IS TRUE);
+    USING ((scope_key = ANY ((SELECT nullif(current_setting('durable.scopes', true), '')::bigint[])::bigint[]))
+               IS TRUE);
 
 CREATE FUNCTION durable.claim_lock_key() RETURNS bigint
     LANGUAGE sql IMMUTABLE PARALLEL SAFE
     RETURN 7521414230330205709;
 
-COMMENT ON FUNCTION durable.claim_lock_key() IS 'Advisory lock key: shared by claims, exclusive for pauses and limit overrides.';
+COMMENT ON FUNCTION durable.claim_lock_key() IS
+    'Advisory lock key: shared by claims, exclusive for pauses and limit overrides.';
 
 -- Returns the advisory lock key of a provider. The hashed text contains a space, so it differs from every scope name.
 CREATE FUNCTION durable.provider_lock_key(provider text) RETURNS bigint
     LANGUAGE sql IMMUTABLE PARALLEL SAFE
     RETURN durable.scope_key('provider ' || provider);
 
--- Returns whether a pause applies to a contract. If the contract declares no provider, its own name serves as the provider
--- name.
-CREATE FUNCTION durable.pause_matches(paused_provider text, paused_contract text, of_provider text, of_contract text) RETURNS boolean
+-- Returns whether a pause applies to a contract. If the contract declares no provider, its own name serves as the
+-- provider name.
+CREATE FUNCTION durable.pause_matches(paused_provider text, paused_contract text, of_provider text, of_contract text)
+    RETURNS boolean
     LANGUAGE sql IMMUTABLE
-    RETURN (paused_provider IN ('', coalesce(of_provider, of_contract)) AND paused_contract IN ('', of_contract)) IS TRUE;
+    RETURN (paused_provider IN ('', coalesce(of_provider, of_contract))
+                AND paused_contract IN ('', of_contract)) IS TRUE;
 
--- This function and the next set no search_path, which would keep the planner from inlining them into claims. Their callers set it.
-CREATE FUNCTION durable.matching_pauses(of_provider text, of_contract text, of_scope bigint) RETURNS TABLE (scope_key bigint)
+-- This function and the next set no search_path, which would keep the planner from inlining them into claims. Their
+-- callers set it.
+CREATE FUNCTION durable.matching_pauses(of_provider text, of_contract text, of_scope bigint)
+    RETURNS TABLE (scope_key bigint)
     LANGUAGE sql STABLE
 AS
 $$
@@ -113,8 +130,8 @@ $$
       AND durable.pause_matches(p.provider, p.contract_name, of_provider, of_contract)
 $$;
 
--- Returns the leased jobs and running lookups of a provider. Concurrency limits count these rows, because a separate counter could
--- be wrong after a crash. OFFSET 0 keeps the planner from reordering the join.
+-- Returns the leased jobs and running lookups of a provider. Concurrency limits count these rows, because a separate
+-- counter could be wrong after a crash. OFFSET 0 keeps the planner from reordering the join.
 --
 -- No lease outlasts the attempt's timeout, so the scan starts there, or at claimed_since if that is later.
 CREATE FUNCTION durable.provider_leases(of_provider text, claimed_since timestamptz DEFAULT '-infinity')
@@ -143,12 +160,13 @@ CREATE INDEX provider_contract_provider_idx ON durable.provider_contract (provid
 
 -- Returns the effective limits and the current state of a provider, or of one scope within it.
 --
--- The rate limit is a token bucket. Its capacity (burst) is 5% of the rate, rounded up. The time to refill one token (spacing)
--- is period / (rate - burst + 1). This ensures that the claims within any one period never exceed the rate, even if the bucket
--- starts full.
+-- The rate limit is a token bucket. Its capacity (burst) is 5% of the rate, rounded up. The time to refill one token
+-- (spacing) is period / (rate - burst + 1). This ensures that the claims within any one period never exceed the rate,
+-- even if the bucket starts full.
 CREATE FUNCTION durable.provider_bucket(of_provider text, of_scope bigint, moment timestamptz)
-    RETURNS TABLE (concurrency integer, rate integer, period interval, burst integer, spacing float8, tokens_used float8,
-                   held_until timestamptz, open_until timestamptz, next_cooldown interval, kept_until timestamptz)
+    RETURNS TABLE (concurrency integer, rate integer, period interval, burst integer, spacing float8,
+                   tokens_used float8, held_until timestamptz, open_until timestamptz, next_cooldown interval,
+                   kept_until timestamptz)
     LANGUAGE plpgsql STABLE ROWS 1
     SET search_path = pg_catalog, pg_temp
 AS
@@ -173,11 +191,11 @@ BEGIN
 END
 $$;
 
--- Returns how many jobs of a provider may be claimed now; null means unlimited. If the number is 0, the function also returns
--- the reason and, if known, the end of the wait.
+-- Returns how many jobs of a provider may be claimed now; null means unlimited. If the number is 0, the function also
+-- returns the reason and, if known, the end of the wait.
 --
--- Claims pass lock = true. If a limit applies, the function then locks the provider and evaluates the limit again. If another
--- transaction holds the lock, it returns 0 instead of waiting.
+-- Claims pass lock = true. If a limit applies, the function then locks the provider and evaluates the limit again. If
+-- another transaction holds the lock, it returns 0 instead of waiting.
 CREATE FUNCTION durable.provider_allowance(of_provider text, of_scope bigint, lock boolean,
                                            OUT allowed integer, OUT reason text, OUT until timestamptz)
     LANGUAGE plpgsql STRICT
@@ -211,7 +229,8 @@ BEGIN
     ELSE
         allowed := least(floor(b.burst - b.tokens_used), CASE WHEN b.open_until IS NOT NULL THEN 1 END);
         IF b.concurrency > 0 THEN
-            SELECT least(allowed, greatest(0, b.concurrency - count(*) - ((b.kept_until > moment) IS TRUE)::integer)) INTO allowed
+            SELECT least(allowed, greatest(0, b.concurrency - count(*) - ((b.kept_until > moment) IS TRUE)::integer))
+            INTO allowed
             FROM durable.provider_leases(of_provider) l
             WHERE of_scope IN (0, l.scope_key);
             reason := CASE allowed WHEN 0 THEN 'concurrency_limit' END;
@@ -220,13 +239,15 @@ BEGIN
 END
 $$;
 
--- Chooses the probe of a half-open circuit in one partition, and returns the due time at which the claim starts to look for it.
--- Returns null for any other circuit.
+-- Chooses the probe of a half-open circuit in one partition, and returns the due time at which the claim starts to look
+-- for it. Returns null for any other circuit.
 --
--- The best probe is the newest job that has not failed. Without one, the result is '-infinity', which selects the job that has
--- been due longest. If the provider has a better probe elsewhere, the result is 'infinity' instead, so that the worker moves on.
--- That preference ends after another cooldown, because the better job may be paused or have no worker.
-CREATE FUNCTION durable.probe_start(of_provider text, of_contract bigint, of_scope bigint, of_rank smallint) RETURNS timestamptz
+-- The best probe is the newest job that has not failed. Without one, the result is '-infinity', which selects the job
+-- that has been due longest. If the provider has a better probe elsewhere, the result is 'infinity' instead, so that
+-- the worker moves on. That preference ends after another cooldown, because the better job may be paused or have no
+-- worker.
+CREATE FUNCTION durable.probe_start(of_provider text, of_contract bigint, of_scope bigint, of_rank smallint)
+    RETURNS timestamptz
     LANGUAGE plpgsql STRICT
     SET search_path = pg_catalog, pg_temp
     SET enable_seqscan = off
@@ -240,13 +261,15 @@ BEGIN
     SELECT s.scope_key, s.failed_jobs, s.open_until + p.cooldown AS prefer_until, t.failover_no INTO circuit
     FROM durable.provider p, durable.provider_state s, durable.latest_failover t
     WHERE p.provider = of_provider AND p.failure_threshold > 0
-      AND s.provider = of_provider AND s.scope_key = CASE WHEN p.account_per_scope THEN of_scope ELSE 0 END AND s.open_until IS NOT NULL;
+      AND s.provider = of_provider AND s.scope_key = CASE WHEN p.account_per_scope THEN of_scope ELSE 0 END
+      AND s.open_until IS NOT NULL;
     IF NOT FOUND THEN
         RETURN NULL;
     END IF;
     SELECT d.due_at INTO newest
     FROM durable.dispatch_queue d
-    WHERE d.state = 'ready' AND NOT d.blocked AND NOT d.moved AND d.failover_no = circuit.failover_no AND d.deferred_until = '-infinity'
+    WHERE d.state = 'ready' AND NOT d.blocked AND NOT d.moved AND d.failover_no = circuit.failover_no
+      AND d.deferred_until = '-infinity'
       AND d.contract_key = of_contract AND d.scope_key = of_scope AND d.rank = of_rank AND d.due_at <= now()
       AND d.work_id <> ALL (circuit.failed_jobs)
     ORDER BY d.due_at DESC
@@ -261,7 +284,8 @@ BEGIN
                   FROM durable.dispatch_queue d
                   WHERE d.state = 'ready' AND NOT d.blocked AND NOT d.moved AND d.failover_no = circuit.failover_no
                     AND d.deferred_until = '-infinity' AND d.contract_key = c.contract_key
-                    AND circuit.scope_key IN (0, d.scope_key) AND d.due_at <= now() AND d.work_id <> ALL (circuit.failed_jobs)
+                    AND circuit.scope_key IN (0, d.scope_key) AND d.due_at <= now()
+                    AND d.work_id <> ALL (circuit.failed_jobs)
                   LIMIT 1) better
     WHERE m.provider = of_provider
     LIMIT 1;
@@ -269,16 +293,17 @@ BEGIN
 END
 $$;
 
--- Decides how many jobs a worker may claim from each partition (the partition's quota). It distributes max_jobs round-robin,
--- within all limits. Returns a row per partition, and stores the quotas in the setting durable.quotas for the claim statement.
--- Returns no rows if flow control applies to none of the partitions. A partition is restricted if a limit or a hold applies
--- to it, or if its circuit is not closed. If a circuit is half-open, the results of probe_start() are stored in the setting
--- durable.probe_starts.
+-- Decides how many jobs a worker may claim from each partition (the partition's quota). It distributes max_jobs
+-- round-robin, within all limits. Returns a row per partition, and stores the quotas in the setting durable.quotas for
+-- the claim statement. Returns no rows if flow control applies to none of the partitions. A partition is restricted if
+-- a limit or a hold applies to it, or if its circuit is not closed. If a circuit is half-open, the results of
+-- probe_start() are stored in the setting durable.probe_starts.
 --
 -- Sequential scans are enabled because the tables are often empty, and scanning an empty table reads no page.
-CREATE FUNCTION durable.allot_claims(contracts text[], contract_keys bigint[], scopes bigint[], ranks smallint[], max_jobs integer,
-                                     max_per_partition integer)
-    RETURNS TABLE (provider text, quota integer, reason text, all_scopes boolean, wait_seconds float8, restricted boolean)
+CREATE FUNCTION durable.allot_claims(contracts text[], contract_keys bigint[], scopes bigint[],
+                                     ranks smallint[], max_jobs integer, max_per_partition integer)
+    RETURNS TABLE (provider text, quota integer, reason text, all_scopes boolean, wait_seconds float8,
+                   restricted boolean)
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
     SET enable_seqscan = on
@@ -294,8 +319,8 @@ DECLARE
     pauses    durable.pause[];
     members   jsonb;     -- contract name to provider; read once regardless of the number of partitions
 BEGIN
-    -- If an operator is changing a pause or a limit, claim nothing. Waiting for the lock would block a connection that the
-    -- worker may need to renew leases.
+    -- If an operator is changing a pause or a limit, claim nothing. Waiting for the lock would block a connection that
+    -- the worker may need to renew leases.
     IF NOT pg_try_advisory_xact_lock_shared(durable.claim_lock_key()) THEN
         PERFORM set_config('durable.quotas', array_fill(0, ARRAY [cardinality(contracts)])::text, true);
         RETURN QUERY SELECT NULL::text, 0, 'paused', true, 0.02::float8, false FROM unnest(contracts);
@@ -320,13 +345,15 @@ BEGIN
     IF num_nonnulls(VARIADIC providers) + num_nonnulls(VARIADIC paused) = 0 THEN
         RETURN;
     END IF;
-    -- The CTEs whole and part compute the allowance of each provider and of each scope. by_scope generates a row for each job
-    -- that could be claimed. by_provider drops the rows above a scope's allowance, and allotted drops those above a provider's.
+    -- The CTEs whole and part compute the allowance of each provider and of each scope. by_scope generates a row for
+    -- each job that could be claimed. by_provider drops the rows above a scope's allowance, and allotted drops those
+    -- above a provider's.
     FOR provider, quota, reason, all_scopes, wait_seconds, restricted, probe_at IN
         WITH given AS (SELECT * FROM unnest(providers, scopes, paused) WITH ORDINALITY AS g (name, scope, pause, n)),
              whole AS MATERIALIZED (
                  SELECT g.name, a.*
-                 FROM (SELECT DISTINCT name FROM given WHERE pause IS NULL) g, durable.provider_allowance(g.name, 0, true) a),
+                 FROM (SELECT DISTINCT name FROM given WHERE pause IS NULL) g,
+                      durable.provider_allowance(g.name, 0, true) a),
              part AS MATERIALIZED (
                  SELECT g.*, w.allowed AS for_provider, a.allowed AS for_scope, coalesce(w.reason, a.reason) AS cause,
                         coalesce(w.until, a.until) AS until,
@@ -336,7 +363,8 @@ BEGIN
                           LEFT JOIN whole w ON w.name = g.name AND g.pause IS NULL,
                       durable.provider_allowance(CASE WHEN w.reason IS NULL THEN w.name END, g.scope, true) a),
              by_scope AS (
-                 SELECT p.*, turn, row_number() OVER (PARTITION BY name, scope ORDER BY turn, start DESC NULLS LAST, n) AS in_scope
+                 SELECT p.*, turn,
+                        row_number() OVER (PARTITION BY name, scope ORDER BY turn, start DESC NULLS LAST, n) AS in_scope
                  FROM part p, generate_series(1, max_per_partition) AS turn
                  WHERE pause IS NULL AND cause IS NULL AND start IS DISTINCT FROM 'infinity'),
              by_provider AS (
@@ -344,7 +372,10 @@ BEGIN
                  FROM by_scope
                  WHERE (in_scope > for_scope) IS NOT TRUE),
              allotted AS MATERIALIZED (
-                 SELECT n FROM by_provider WHERE (in_provider > for_provider) IS NOT TRUE ORDER BY turn, n LIMIT max_jobs)
+                 SELECT n
+                 FROM by_provider
+                 WHERE (in_provider > for_provider) IS NOT TRUE
+                 ORDER BY turn, n LIMIT max_jobs)
         SELECT p.name, CASE WHEN p.start = 'infinity' THEN 1 ELSE (SELECT count(*) FROM allotted a WHERE a.n = p.n) END,
                CASE WHEN p.pause IS NULL THEN p.cause ELSE 'paused' END,
                coalesce(p.pause, p.for_provider = 0, false), date_part('epoch', p.until - clock_timestamp()),
@@ -363,12 +394,13 @@ BEGIN
 END
 $$;
 
--- Consumes a rate limit token for each job that this transaction has claimed. Availability is checked before the claim and the
--- tokens are consumed after it, so a slow claim cannot cause the rate to be exceeded.
+-- Consumes a rate limit token for each job that this transaction has claimed. Availability is checked before the claim
+-- and the tokens are consumed after it, so a slow claim cannot cause the rate to be exceeded.
 --
--- If the circuit is half-open, the claimed job becomes the probe and the circuit opens again immediately. A successful probe
--- closes it. If the probe's worker crashes, another probe follows after the cooldown. The cooldown doubles unless the job has
--- failed before. The job counts as failed from now on, because it may end without a response and would then be chosen again.
+-- If the circuit is half-open, the claimed job becomes the probe and the circuit opens again immediately. A successful
+-- probe closes it. If the probe's worker crashes, another probe follows after the cooldown. The cooldown doubles unless
+-- the job has failed before. The job counts as failed from now on, because it may end without a response and would then
+-- be chosen again.
 CREATE FUNCTION durable.charge_claims(contracts text[]) RETURNS void
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
@@ -399,11 +431,13 @@ BEGIN
             ON CONFLICT (scope_key, provider) DO UPDATE SET tokens_used = excluded.tokens_used, charged_at = moment;
             IF b.open_until <= moment THEN
                 UPDATE durable.provider_state s
-                SET open_until = moment + CASE WHEN b.probe_id = ANY (s.failed_jobs) THEN p.cooldown ELSE b.next_cooldown END,
+                SET open_until = moment + CASE WHEN b.probe_id = ANY (s.failed_jobs) THEN p.cooldown
+                                               ELSE b.next_cooldown END,
                     probes     = s.probes + (b.probe_id <> ALL (s.failed_jobs))::integer,
                     failed_jobs = (b.probe_id || array_remove(s.failed_jobs, b.probe_id))[:50]
                 FROM durable.provider p
-                WHERE s.scope_key = b.scope AND s.provider = b.provider AND s.open_until IS NOT NULL AND p.provider = b.provider;
+                WHERE s.scope_key = b.scope AND s.provider = b.provider AND s.open_until IS NOT NULL
+                  AND p.provider = b.provider;
                 UPDATE durable.dispatch SET probe = true
                 WHERE scope_key = b.probe_scope AND work_id = b.probe_id;
             END IF;
@@ -411,13 +445,16 @@ BEGIN
 END
 $$;
 
--- Applies flow control to the lookup of a job's reconciler. If the lookup must wait, the function returns a row. Otherwise it sets
--- durable.lookup_admitted for the statement that claims the job. Under a limit, it also takes a token and a place.
+-- Applies flow control to the lookup of a job's reconciler. If the lookup must wait, the function returns a row.
+-- Otherwise it sets durable.lookup_admitted for the statement that claims the job. Under a limit, it also takes a token
+-- and a place.
 --
--- A worker claims its next job as soon as a place is free. A lookup that waits for a place therefore keeps the next one.
+-- A worker claims its next job as soon as a place is free. A lookup that waits for a place therefore keeps the next
+-- one.
 --
 -- A lookup is never the probe of a circuit, because its answer says nothing about sends.
-CREATE FUNCTION durable.admit_lookup(of_contract bigint, of_scope bigint, job uuid) RETURNS TABLE (wait_seconds float8, all_scopes boolean)
+CREATE FUNCTION durable.admit_lookup(of_contract bigint, of_scope bigint, job uuid)
+    RETURNS TABLE (wait_seconds float8, all_scopes boolean)
     LANGUAGE plpgsql SECURITY DEFINER STRICT
     SET search_path = pg_catalog, pg_temp
     SET enable_seqscan = off
@@ -435,17 +472,23 @@ BEGIN
         RETURN QUERY SELECT 0.02::float8, true;
         RETURN;
     END IF;
-    SELECT k.name, k.lease_duration, (SELECT m.provider FROM durable.provider_contract m WHERE m.contract_name = k.name) AS provider INTO c
+    SELECT k.name, k.lease_duration,
+           (SELECT m.provider FROM durable.provider_contract m WHERE m.contract_name = k.name) AS provider INTO c
     FROM durable.contract k
     WHERE k.contract_key = of_contract;
-    RETURN QUERY SELECT 5::float8, bool_or(p.scope_key = 0) FROM durable.matching_pauses(c.provider, c.name, of_scope) p HAVING count(*) > 0;
+    RETURN QUERY SELECT 5::float8, bool_or(p.scope_key = 0)
+                 FROM durable.matching_pauses(c.provider, c.name, of_scope) p
+                 HAVING count(*) > 0;
     IF FOUND THEN
         RETURN;
     END IF;
-    PERFORM FROM durable.provider_state s WHERE s.scope_key IN (0, of_scope) AND s.provider = c.provider AND s.kept_until IS NOT NULL;
+    PERFORM FROM durable.provider_state s
+    WHERE s.scope_key IN (0, of_scope) AND s.provider = c.provider AND s.kept_until IS NOT NULL;
     IF FOUND THEN
         IF pg_try_advisory_xact_lock(durable.provider_lock_key(c.provider)) THEN
-            UPDATE durable.provider_state s SET kept_until = NULL WHERE s.scope_key IN (0, of_scope) AND s.provider = c.provider;
+            UPDATE durable.provider_state s
+            SET kept_until = NULL
+            WHERE s.scope_key IN (0, of_scope) AND s.provider = c.provider;
         END IF;
     END IF;
     FOREACH scope IN ARRAY ARRAY [0, of_scope]
@@ -473,7 +516,9 @@ BEGIN
         IF NOT FOUND THEN
             RETURN;
         END IF;
-        UPDATE durable.dispatch d SET lookup_until = moment + c.lease_duration WHERE d.scope_key = of_scope AND d.work_id = job;
+        UPDATE durable.dispatch d
+        SET lookup_until = moment + c.lease_duration
+        WHERE d.scope_key = of_scope AND d.work_id = job;
         INSERT INTO durable.provider_state (scope_key, provider, tokens_used, charged_at)
         SELECT s.key, c.provider, b.tokens_used + 1, moment
         FROM unnest(ARRAY [0, of_scope]) AS s (key), durable.provider_bucket(c.provider, s.key, moment) b
@@ -484,7 +529,8 @@ BEGIN
 END
 $$;
 
--- Creates a provider with the same name as a contract, so that a hold or limit can be stored for a contract that declares none.
+-- Creates a provider with the same name as a contract, so that a hold or limit can be stored for a contract that
+-- declares none.
 CREATE FUNCTION durable.add_default_provider(of_contract text) RETURNS void
     LANGUAGE sql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
@@ -497,7 +543,8 @@ $$
     ON CONFLICT DO NOTHING;
 $$;
 
--- Returns the stored declaration of a provider, or of a contract's provider. A contract without a provider has the definition "-".
+-- Returns the stored declaration of a provider, or of a contract's provider. A contract without a provider has the
+-- definition "-".
 CREATE FUNCTION durable.stored_flow_declaration(kind text, subject text) RETURNS text
     LANGUAGE sql STABLE
     SET search_path = pg_catalog, pg_temp
@@ -505,12 +552,14 @@ AS
 $$
 SELECT CASE kind
            WHEN 'provider' THEN (SELECT p.declaration FROM durable.provider p WHERE p.provider = subject)
-           WHEN 'contract' THEN coalesce((SELECT m.declaration FROM durable.provider_contract m WHERE m.contract_name = subject),
-                                         'contract ' || subject || ' -') END
+           WHEN 'contract'
+               THEN coalesce((SELECT m.declaration FROM durable.provider_contract m WHERE m.contract_name = subject),
+                             'contract ' || subject || ' -') END
 $$;
 
 -- Stores a worker's providers and assigns its contracts to them, unless a live worker holds what is stored. Returns the
--- declarations that are not in effect. A provider's definition is its row as JSON, and a contract's is the name of its provider.
+-- declarations that are not in effect. A provider's definition is its row as JSON, and a contract's is the name of its
+-- provider.
 CREATE FUNCTION durable.declare_providers(declarations text[]) RETURNS text[]
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
@@ -526,7 +575,8 @@ DECLARE
 BEGIN
     FOR d IN
         SELECT *
-        FROM (SELECT entry, split_part(entry, ' ', 1) AS kind, split_part(entry, ' ', 2) AS subject, split_part(entry, ' ', 3) AS definition
+        FROM (SELECT entry, split_part(entry, ' ', 1) AS kind, split_part(entry, ' ', 2) AS subject,
+                     split_part(entry, ' ', 3) AS definition
               FROM unnest(declarations) AS entry) e
         WHERE e.entry IS DISTINCT FROM durable.stored_flow_declaration(e.kind, e.subject)
         ORDER BY e.kind DESC, e.subject
@@ -543,15 +593,19 @@ BEGIN
                 UPDATE durable.provider
                 SET concurrency = p.concurrency, rate = p.rate, period = p.period,
                     scope_concurrency = p.scope_concurrency, scope_rate = p.scope_rate, scope_period = p.scope_period,
-                    failure_threshold = p.failure_threshold, cooldown = p.cooldown, account_per_scope = p.account_per_scope,
-                    declaration = d.entry
+                    failure_threshold = p.failure_threshold, cooldown = p.cooldown,
+                    account_per_scope = p.account_per_scope, declaration = d.entry
                 WHERE provider = d.subject;
             ELSE
-                source := coalesce((SELECT m.provider FROM durable.provider_contract m WHERE m.contract_name = d.subject), d.subject);
+                source := coalesce((SELECT m.provider FROM durable.provider_contract m
+                                    WHERE m.contract_name = d.subject),
+                                   d.subject);
                 target := nullif(d.definition, '-');
-                -- A contract stays with a provider that an operator has paused or limited. The claim lock keeps operators out.
+                -- A contract stays with a provider that an operator has paused or limited. The claim lock keeps
+                -- operators out.
                 IF source IS DISTINCT FROM target THEN
-                    IF NOT pg_try_advisory_xact_lock_shared(durable.claim_lock_key()) OR durable.has_operator_setting(source) THEN
+                    IF NOT pg_try_advisory_xact_lock_shared(durable.claim_lock_key())
+                        OR durable.has_operator_setting(source) THEN
                         pending := pending || d.entry;
                         CONTINUE;
                     END IF;
@@ -573,8 +627,8 @@ BEGIN
 END
 $$;
 
--- Returns whether an operator has paused a provider or overridden one of its limits. It is volatile in order to see what
--- committed before the caller acquired the claim lock.
+-- Returns whether an operator has paused a provider or overridden one of its limits. It is volatile in order to see
+-- what committed before the caller acquired the claim lock.
 CREATE FUNCTION durable.has_operator_setting(of_provider text) RETURNS boolean
     LANGUAGE sql VOLATILE
     SET search_path = pg_catalog, pg_temp
@@ -584,9 +638,9 @@ SELECT EXISTS (SELECT FROM durable.pause x WHERE x.provider = of_provider)
            OR EXISTS (SELECT FROM durable.provider_state s WHERE s.provider = of_provider AND s.rate IS NOT NULL)
 $$;
 
--- Updates holds and circuit breakers from a batch of provider responses. The worker calls it before recording the outcomes,
--- because responses of ended claims are ignored. Each response is a success, a failure or a Retry-After delay. Successes of a
--- healthy provider need no lock and no write.
+-- Updates holds and circuit breakers from a batch of provider responses. The worker calls it before recording the
+-- outcomes, because responses of ended claims are ignored. Each response is a success, a failure or a Retry-After
+-- delay. Successes of a healthy provider need no lock and no write.
 CREATE FUNCTION durable.record_responses(scopes bigint[], ids uuid[], generations integer[], failed boolean[],
                                          retry_after_micros bigint[]) RETURNS void
     LANGUAGE plpgsql SECURITY DEFINER
@@ -599,7 +653,8 @@ DECLARE
 BEGIN
     FOR r IN
         SELECT g.id, g.failure, g.micros, j.*
-        FROM unnest(scopes, ids, generations, failed, retry_after_micros) WITH ORDINALITY AS g (scope, id, generation, failure, micros, n),
+        FROM unnest(scopes, ids, generations, failed, retry_after_micros)
+                 WITH ORDINALITY AS g (scope, id, generation, failure, micros, n),
              LATERAL (SELECT d.leased_at, coalesce(p.provider, c.name) AS provider, p.failure_threshold, p.cooldown,
                              CASE WHEN p.account_per_scope THEN d.scope_key ELSE 0 END AS account
                       FROM durable.dispatch d
@@ -613,15 +668,19 @@ BEGIN
         ORDER BY j.provider, g.n
         LOOP
             CONTINUE WHEN r.micros IS NULL AND NOT r.failure AND NOT EXISTS (
-                SELECT FROM durable.provider_state WHERE scope_key = r.account AND provider = r.provider AND failures > 0);
+                SELECT FROM durable.provider_state
+                WHERE scope_key = r.account AND provider = r.provider AND failures > 0);
             PERFORM pg_advisory_xact_lock(durable.provider_lock_key(r.provider));
             IF r.failure_threshold IS NULL THEN
                 PERFORM durable.add_default_provider(r.provider);
             END IF;
-            INSERT INTO durable.provider_state (scope_key, provider) VALUES (r.account, r.provider) ON CONFLICT DO NOTHING;
+            INSERT INTO durable.provider_state (scope_key, provider)
+            VALUES (r.account, r.provider)
+            ON CONFLICT DO NOTHING;
             IF r.micros IS NOT NULL THEN
                 UPDATE durable.provider_state
-                SET held_until = greatest(held_until, clock_timestamp() + least(r.micros * interval '1 microsecond', interval '1 hour'))
+                SET held_until = greatest(
+                    held_until, clock_timestamp() + least(r.micros * interval '1 microsecond', interval '1 hour'))
                 WHERE scope_key = r.account AND provider = r.provider;
             ELSIF r.failure THEN
                 UPDATE durable.provider_state
@@ -631,8 +690,10 @@ BEGIN
                 UPDATE durable.provider_state
                 SET failures    = failures + 1,
                     open_until  = CASE WHEN failures + 1 >= r.failure_threshold THEN clock_timestamp() + r.cooldown END,
-                    switched_at = CASE WHEN failures + 1 >= r.failure_threshold THEN clock_timestamp() ELSE switched_at END
-                WHERE scope_key = r.account AND provider = r.provider AND open_until IS NULL AND (r.leased_at < switched_at) IS NOT TRUE;
+                    switched_at = CASE WHEN failures + 1 >= r.failure_threshold THEN clock_timestamp()
+                                       ELSE switched_at END
+                WHERE scope_key = r.account AND provider = r.provider AND open_until IS NULL
+                  AND (r.leased_at < switched_at) IS NOT TRUE;
             ELSE
                 UPDATE durable.provider_state
                 SET failures = 0, probes = 0, open_until = NULL,
@@ -641,8 +702,8 @@ BEGIN
             END IF;
         END LOOP;
 EXCEPTION
-    -- If a provider stays locked, skip the update so that the worker can still record the outcomes. Later responses will update
-    -- the provider's state.
+    -- If a provider stays locked, skip the update so that the worker can still record the outcomes. Later responses
+    -- will update the provider's state.
     WHEN lock_not_available THEN NULL;
 END
 $$;
@@ -676,7 +737,8 @@ $$
     SELECT k.provider, (SELECT o.scope_id FROM durable.scope o WHERE o.scope_key = k.scope),
            ARRAY(SELECT m.contract_name FROM durable.provider_contract m WHERE m.provider = k.provider ORDER BY 1),
            b.concurrency, b.rate, b.period,
-           EXISTS (SELECT FROM durable.provider_state s WHERE s.scope_key = k.scope AND s.provider = k.provider AND s.rate IS NOT NULL),
+           EXISTS (SELECT FROM durable.provider_state s
+                   WHERE s.scope_key = k.scope AND s.provider = k.provider AND s.rate IS NOT NULL),
            (SELECT count(*)::integer FROM durable.provider_leases(k.provider) l WHERE k.scope IN (0, l.scope_key)),
            CASE WHEN x.paused THEN 'paused' ELSE a.reason END, CASE WHEN NOT x.paused THEN a.until END
     FROM (SELECT m.provider, 0 FROM durable.provider_contract m
@@ -690,7 +752,8 @@ $$
 $$;
 
 CREATE VIEW durable.all_pauses AS
-SELECT nullif(p.provider, '') AS provider, nullif(p.contract_name, '') AS contract_name, s.scope_id, p.paused_at, p.actor, p.reason
+SELECT nullif(p.provider, '') AS provider, nullif(p.contract_name, '') AS contract_name, s.scope_id,
+       p.paused_at, p.actor, p.reason
 FROM durable.pause p
          LEFT JOIN durable.scope s USING (scope_key)
 WHERE s.moved_at IS NULL;

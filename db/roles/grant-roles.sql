@@ -25,7 +25,8 @@ $$
     BEGIN
         -- 1. All required roles must be set, exist and be distinct.
         IF owner_role IS NULL OR dispatcher_role IS NULL OR runtime_role IS NULL OR operator_role IS NULL THEN
-            RAISE EXCEPTION 'Set durable.owner_role, durable.dispatcher_role, durable.runtime_role and durable.operator_role'
+            RAISE EXCEPTION 'Set durable.owner_role, durable.dispatcher_role, durable.runtime_role and '
+                            'durable.operator_role'
                 USING ERRCODE = 'invalid_parameter_value';
         END IF;
         service_roles := array_remove(ARRAY [dispatcher_role, runtime_role, operator_role, retention_role,
@@ -58,7 +59,9 @@ $$
               UNION ALL
               SELECT p.oid::regprocedure::text, p.proowner FROM pg_proc p WHERE p.pronamespace = 'durable'::regnamespace
               UNION ALL
-              SELECT 'schema durable', n.nspowner FROM pg_namespace n WHERE n.nspname = 'durable') AS owned (object, owner)
+              SELECT 'schema durable', n.nspowner
+              FROM pg_namespace n
+              WHERE n.nspname = 'durable') AS owned (object, owner)
         WHERE owned.owner <> owner_role::regrole;
         IF offender IS NOT NULL THEN
             RAISE EXCEPTION 'Not owned by %: %. Run the migrations as the owner role', owner_role, offender
@@ -71,7 +74,8 @@ $$
                 IF service.rolsuper OR service.rolbypassrls OR service.rolcreaterole OR service.rolcreatedb THEN
                     RAISE EXCEPTION 'Role % must not have SUPERUSER, BYPASSRLS, CREATEROLE or CREATEDB', service.rolname
                         USING ERRCODE = 'invalid_grant_operation',
-                            HINT = format('ALTER ROLE %I NOSUPERUSER NOBYPASSRLS NOCREATEROLE NOCREATEDB', service.rolname);
+                            HINT = format('ALTER ROLE %I NOSUPERUSER NOBYPASSRLS NOCREATEROLE NOCREATEDB',
+                                          service.rolname);
                 END IF;
                 SELECT string_agg(format('%I', r.rolname), ', ')
                 INTO offender
@@ -86,8 +90,8 @@ $$
                 END IF;
             END LOOP;
 
-        -- 4. Find the roles whose privileges are revoked: current and former service roles, and any other role that can do more
-        -- than read. The owner and unrelated read-only roles, such as a monitoring role, keep their privileges.
+        -- 4. Find the roles whose privileges are revoked: current and former service roles, and any other role that can
+        -- do more than read. The owner and unrelated read-only roles, such as a monitoring role, keep their privileges.
         SELECT string_agg(format('%I', named), ', ') INTO services FROM unnest(service_roles) AS named;
         SELECT string_agg(DISTINCT r.rolname::regrole::text, ', ')
         INTO former
@@ -105,7 +109,9 @@ $$
         WHERE r.rolname <> owner_role
           AND r.rolname <> ALL (service_roles)
           AND (g.privilege_type NOT IN ('SELECT', 'USAGE') OR g.is_grantable
-            OR r.oid IN (SELECT (aclexplode(a.attacl)).grantee FROM pg_attribute a WHERE a.attrelid = 'durable.service_role'::regclass));
+            OR r.oid IN (SELECT (aclexplode(a.attacl)).grantee
+                         FROM pg_attribute a
+                         WHERE a.attrelid = 'durable.service_role'::regclass));
         grantees := concat_ws(', ', services, former);
 
         -- 5. Revoke the old privileges and grant the new ones. If another session changes privileges at the same time,
