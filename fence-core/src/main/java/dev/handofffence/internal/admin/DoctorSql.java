@@ -20,6 +20,7 @@ import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.StoreSql;
+import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.impl.DSL;
@@ -148,6 +149,10 @@ final class DoctorSql {
                   """)
               .coerce(USED, MAX));
 
+  private static final Condition HAS_RECENT_HEARTBEAT =
+      WORKER.HEARTBEAT_AT.gt(
+          field("clock_timestamp() - interval '1 minute'", WORKER.HEARTBEAT_AT.getDataType()));
+
   /** Workers of an earlier epoch that sent a heartbeat in the last minute. */
   static final Statement OLD_WORKERS =
       Statement.ofRows(
@@ -156,11 +161,7 @@ final class DoctorSql {
               .join(STORE)
               .on(STORE.ACTIVE_EPOCH.ne(WORKER.EPOCH))
               .where(WORKER.STOPPED_AT.isNull())
-              .and(
-                  WORKER.HEARTBEAT_AT.gt(
-                      field(
-                          "clock_timestamp() - interval '1 minute'",
-                          WORKER.HEARTBEAT_AT.getDataType())))
+              .and(HAS_RECENT_HEARTBEAT)
               .orderBy(WORKER.DISPLAY_NAME)
               .limit(DSL.inline(10)));
 

@@ -22,6 +22,7 @@ import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.internal.store.StoreSql;
 import java.time.Instant;
 import java.util.UUID;
+import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
@@ -78,6 +79,10 @@ final class CommitTrackerSql {
               select(new FunctionCall(new RegisterRunOnce()).build())
                   .where(StoreSql.IS_USABLE_BY_KEY)));
 
+  private static final Condition HAS_RECENT_FAILOVER =
+      field(select(max(FAILOVER.DETECTED_AT)).from(FAILOVER))
+          .gt(Times.plusSeconds(SessionSettings.clock(), inline(-3_600)));
+
   /** The worker's leases that it has not heard of, if a failover is less than an hour old. */
   static final Statement UNRECEIVED =
       Statement.ofRows(
@@ -90,9 +95,7 @@ final class CommitTrackerSql {
               .where(DISPATCH.STATE.eq(inline(DispatchState.leased)))
               .and(DISPATCH.LEASE_OWNER.eq(ClaimSql.OWNER))
               .and(DISPATCH.LEASED_AT.gt(RECEIVED_UNTIL))
-              .and(
-                  field(select(max(FAILOVER.DETECTED_AT)).from(FAILOVER))
-                      .gt(Times.plusSeconds(SessionSettings.clock(), inline(-3_600)))));
+              .and(HAS_RECENT_FAILOVER));
 
   private CommitTrackerSql() {}
 }

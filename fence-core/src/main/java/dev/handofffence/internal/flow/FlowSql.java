@@ -69,6 +69,15 @@ final class FlowSql {
       exists(
           selectOne().from(PROVIDER_CONTRACT).where(PROVIDER_CONTRACT.PROVIDER.eq(PROVIDER_NAME)));
 
+  private static final Condition NAMES_DEFAULT_PROVIDER =
+      contractExists(PROVIDER_NAME).andNot(hasProvider(PROVIDER_NAME));
+
+  private static final Condition NAMES_ONLY_SCOPE =
+      PROVIDER_NAME.concat(CONTRACT_NAME).eq(inline(""));
+
+  private static final Condition IS_TARGET_PAUSED =
+      exists(selectOne().from(PAUSE).where(IS_PAUSE_OF_TARGET));
+
   /**
    * Returns a row if the target is valid. A valid target names an existing provider or contract,
    * names only a scope, or is already paused. If a contract declares no provider, the contract's
@@ -79,11 +88,11 @@ final class FlowSql {
           selectOne()
               .where(
                   PROVIDER_EXISTS
-                      .or(contractExists(PROVIDER_NAME).andNot(hasProvider(PROVIDER_NAME)))
+                      .or(NAMES_DEFAULT_PROVIDER)
                       .or(contractExists(CONTRACT_NAME))
                       .or(hasProvider(CONTRACT_NAME))
-                      .or(PROVIDER_NAME.concat(CONTRACT_NAME).eq(inline("")))
-                      .or(exists(selectOne().from(PAUSE).where(IS_PAUSE_OF_TARGET)))));
+                      .or(NAMES_ONLY_SCOPE)
+                      .or(IS_TARGET_PAUSED)));
 
   /**
    * Blocks new claims, waits for the transactions that are currently claiming jobs, and runs {@link

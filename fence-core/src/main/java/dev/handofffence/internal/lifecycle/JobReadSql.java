@@ -113,6 +113,10 @@ final class JobReadSql {
   private static final Statement OUTCOMES =
       forEachJob(select(OUTCOME.fields()).from(OUTCOME).where(isJob(OUTCOME)));
 
+  private static final Condition HAS_HAD_FAILOVER =
+      JooqCompat.exists(
+          selectOne().from(LATEST_FAILOVER).where(LATEST_FAILOVER.FAILOVER_NO.gt(inline(0))));
+
   /** Only losses need the route, so it is not read before the first failover. */
   private static final Statement ROUTES =
       forEachJob(
@@ -120,11 +124,7 @@ final class JobReadSql {
               .from(ROUTE)
               .where(ROUTE.SCOPE_KEY.eq(SCOPE_KEY.field()))
               .and(ROUTE.CONTRACT_NAME.eq(select(WORK.CONTRACT_NAME).from(WORK).where(isJob(WORK))))
-              .and(
-                  JooqCompat.exists(
-                      selectOne()
-                          .from(LATEST_FAILOVER)
-                          .where(LATEST_FAILOVER.FAILOVER_NO.gt(inline(0))))));
+              .and(HAS_HAD_FAILOVER));
 
   private static final Statement UNMATCHED = forEachJob(unmatched());
 

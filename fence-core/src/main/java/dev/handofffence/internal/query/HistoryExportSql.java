@@ -217,15 +217,10 @@ final class HistoryExportSql {
                 .and(PERMIT.LEASE_GENERATION.eq(history.LEASE_GENERATION)));
     Field<String> reference =
         when(isReport, history.REASON).when(history.STEP.eq(inline(2)), ofAttempt);
+    Condition hasEvent =
+        findsRow(selectOne().from(WORK_EVENT).where(OperatorSql.isJob(WORK_EVENT, SCOPE_KEY, id)));
     // Most rows are tombstones without a history, which one lookup rules out.
-    Condition hasHistory =
-        condition(column(page, WORK_STATE.PURGED))
-            .not()
-            .or(
-                findsRow(
-                    selectOne()
-                        .from(WORK_EVENT)
-                        .where(OperatorSql.isJob(WORK_EVENT, SCOPE_KEY, id))));
+    Condition hasHistory = condition(column(page, WORK_STATE.PURGED)).not().or(hasEvent);
 
     // A command is recorded right after the entry that it adds, while it still locks the job.
     var command = OPERATOR_COMMAND;

@@ -263,26 +263,28 @@ public final class SearchSql {
   }
 
   private static Condition matches(Table<?> job) {
+    Condition matchesKeyPrefix =
+        condition(
+            "pg_catalog.starts_with({0}, {1})",
+            column(job, WORK_STATE.IDEMPOTENCY_KEY), KEY_PREFIX);
+    Condition matchesAttemptCode =
+        column(job, WORK_STATE.REASON)
+            .isNotNull()
+            .and(column(job, WORK_STATE.ATTEMPT_CODE).eq(CODE));
+    Condition matchesCode =
+        CODE.eq(inline(ANY)).or(column(job, WORK_STATE.CODE).eq(CODE)).or(matchesAttemptCode);
+    Condition mayMatchEffect =
+        matchesIfSet(EFFECT, column(job, WORK_STATE.EFFECT))
+            // Search.matches() decides once it has the current answer.
+            .or(column(job, WORK_STATE.EFFECT).eq(inline("unknown")))
+            .or(column(job, LookupSql.HAS_PENDING_FAILOVER));
     return matchesIfSet(STATE, column(job, WORK_STATE.STATE))
         .and(matchesIfSet(STATUS, column(job, WORK_STATE.STATUS)))
-        .and(
-            condition(
-                "pg_catalog.starts_with({0}, {1})",
-                column(job, WORK_STATE.IDEMPOTENCY_KEY), KEY_PREFIX))
+        .and(matchesKeyPrefix)
         .and(matchesIfSet(SCOPE_ID, column(job, SCOPE.SCOPE_ID)))
         .and(matchesIfSet(CONTRACT_NAME, column(job, CONTRACT.NAME)))
-        .and(
-            CODE.eq(inline(ANY))
-                .or(column(job, WORK_STATE.CODE).eq(CODE))
-                .or(
-                    column(job, WORK_STATE.REASON)
-                        .isNotNull()
-                        .and(column(job, WORK_STATE.ATTEMPT_CODE).eq(CODE))))
-        .and(
-            matchesIfSet(EFFECT, column(job, WORK_STATE.EFFECT))
-                // Search.matches() decides once it has the current answer.
-                .or(column(job, WORK_STATE.EFFECT).eq(inline("unknown")))
-                .or(column(job, LookupSql.HAS_PENDING_FAILOVER)))
+        .and(matchesCode)
+        .and(mayMatchEffect)
         .and(column(job, WorkViewSql.CHANGED_AT).ge(Times.since1970(SINCE)));
   }
 

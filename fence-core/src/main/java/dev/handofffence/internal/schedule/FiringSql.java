@@ -78,14 +78,16 @@ final class FiringSql {
   static final Param<String> WARNING = param("warning", SQLDataType.CLOB);
   static final Param<String> ERROR = param("error", SQLDataType.CLOB);
 
+  private static final Condition IS_DUE_SOON =
+      SCHEDULE_QUEUE.DUE_AT.le(
+          Times.plusSeconds(TRANSACTION_TIME, inline(Scheduler.LOOKAHEAD.toSeconds())));
+
   /** Finds the schedules of all scopes that are due now or within {@link Scheduler#LOOKAHEAD}. */
   private static final Statement POLL =
       Statement.ofRows(
           select(SCHEDULE_QUEUE.SCOPE_KEY, SECONDS_UNTIL_DUE)
               .from(SCHEDULE_QUEUE)
-              .where(
-                  SCHEDULE_QUEUE.DUE_AT.le(
-                      Times.plusSeconds(TRANSACTION_TIME, inline(Scheduler.LOOKAHEAD.toSeconds()))))
+              .where(IS_DUE_SOON)
               .and(
                   canFire(
                       SCHEDULE_QUEUE.CONTRACT_NAME,
@@ -98,6 +100,10 @@ final class FiringSql {
       Script.of(Statement.of(select(PlannerSql.USE_INDEXES)), POLL);
 
   static final Field<String> SCOPE_ID = enabledScope().as("scope_id");
+
+  private static final Field<String[]> NAMES_IF_DECLARED =
+      when(SCHEDULE.DECLARATION.isNotNull(), DSL.array(SCHEDULE.NAME, SCHEDULE.NEW_NAME));
+
   private static final Statement LOCK_NEXT_DUE =
       Statement.ofRows(
           select(SCHEDULE.fields())
@@ -106,13 +112,7 @@ final class FiringSql {
               .where(SCHEDULE.SCOPE_KEY.eq(SCOPE_KEY))
               .and(SCHEDULE.DUE_AT.le(TRANSACTION_TIME))
               .and(enabledScope().isNotNull())
-              .and(
-                  canFire(
-                      SCHEDULE.CONTRACT_NAME,
-                      SCHEDULE.CONTRACT_VERSION,
-                      when(
-                          SCHEDULE.DECLARATION.isNotNull(),
-                          DSL.array(SCHEDULE.NAME, SCHEDULE.NEW_NAME))))
+              .and(canFire(SCHEDULE.CONTRACT_NAME, SCHEDULE.CONTRACT_VERSION, NAMES_IF_DECLARED))
               .orderBy(SCHEDULE.DUE_AT)
               .limit(inline(1))
               .forUpdate()
@@ -134,21 +134,20 @@ final class FiringSql {
   /** {@link #SINCE} by the database clock. */
   static final Field<Instant> LOSSES_SINCE = EARLIEST_TIME.as("losses_since");
 
+  private static final Condition MAY_HAVE_LOST_SENDS =
+      JooqCompat.exists(
+          selectOne()
+              .from(FAILOVER)
+              .where(FAILOVER.SENDS_INTACT.isFalse())
+              .and(FAILOVER.DETECTED_AT.ge(EARLIEST_TIME)));
+
   /**
    * Returns a row if a failover has occurred after {@link #LOSSES_SINCE}. An earlier job for the
    * same run may then have been executed and lost.
    */
   static final Statement MAY_BE_REPEATED =
       Statement.ofRows(
-          select(LOSSES_SINCE)
-              .from(SCHEDULE)
-              .where(IS_TARGET)
-              .and(
-                  JooqCompat.exists(
-                      selectOne()
-                          .from(FAILOVER)
-                          .where(FAILOVER.SENDS_INTACT.isFalse())
-                          .and(FAILOVER.DETECTED_AT.ge(EARLIEST_TIME)))));
+          select(LOSSES_SINCE).from(SCHEDULE).where(IS_TARGET).and(MAY_HAVE_LOST_SENDS));
 
   static final Statement RECORD_RUN =
       Statement.of(

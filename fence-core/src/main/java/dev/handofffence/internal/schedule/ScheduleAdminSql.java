@@ -51,14 +51,16 @@ final class ScheduleAdminSql {
   private static final Field<Long> SKIPPED =
       sum(ALL_SCHEDULES.SKIPPED_RUNS).cast(SQLDataType.BIGINT).as("skipped");
 
+  private static final Condition MATCHES_SEARCH =
+      NAME.in(ALL_SCHEDULES.SCOPE_ID, ALL_SCHEDULES.CONTRACT_NAME)
+          .or(condition("pg_catalog.starts_with({0}, {1})", ALL_SCHEDULES.NAME, NAME));
+
   static final Statement LIST =
       Statement.ofRows(
           select(ALL_SCHEDULES.fields())
               .select(STATUS)
               .from(ALL_SCHEDULES)
-              .where(
-                  NAME.in(ALL_SCHEDULES.SCOPE_ID, ALL_SCHEDULES.CONTRACT_NAME)
-                      .or(condition("pg_catalog.starts_with({0}, {1})", ALL_SCHEDULES.NAME, NAME)))
+              .where(MATCHES_SEARCH)
               .orderBy(ALL_SCHEDULES.NEXT_AT, ALL_SCHEDULES.SCOPE_ID, ALL_SCHEDULES.NAME)
               .limit(ROW_LIMIT));
   static final Statement COUNTS =
@@ -67,6 +69,9 @@ final class ScheduleAdminSql {
               .from(ALL_SCHEDULES)
               .groupBy(ALL_SCHEDULES.CONTRACT_NAME, STATUS));
 
+  private static final Condition KEY_BELONGS_TO_SCOPE =
+      SCOPE_ID.eq(select(SCOPE.SCOPE_ID).from(SCOPE).where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY)));
+
   /** Locks a schedule. Returns no row if it does not exist. */
   static final Statement LOCK =
       Statement.ofRows(
@@ -74,9 +79,7 @@ final class ScheduleAdminSql {
               .select(FiringSql.NOW)
               .from(SCHEDULE)
               .where(IS_TARGET)
-              .and(
-                  SCOPE_ID.eq(
-                      select(SCOPE.SCOPE_ID).from(SCOPE).where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))))
+              .and(KEY_BELONGS_TO_SCOPE)
               .forUpdate());
 
   static final Statement LIVE_DECLARATIONS =

@@ -118,13 +118,15 @@ public final class ScheduleSql {
       Script.of(
           Statement.of(
               update(SCHEDULE).set(definition()).set(SCHEDULE.DUE_AT, DUE_AT).where(IS_TARGET)));
+
+  private static final Condition KEY_BELONGS_TO_SCOPE =
+      SCOPE_ID.eq(select(SCOPE.SCOPE_ID).from(SCOPE).where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY)));
+
   private static final Statement DELETE =
       Statement.ofRows(
           deleteFrom(SCHEDULE)
               .where(hasName(SCOPE_KEY, NAME))
-              .and(
-                  SCOPE_ID.eq(
-                      select(SCOPE.SCOPE_ID).from(SCOPE).where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))))
+              .and(KEY_BELONGS_TO_SCOPE)
               .returningResult(SCHEDULE.SCOPE_KEY));
 
   private ScheduleSql() {}
