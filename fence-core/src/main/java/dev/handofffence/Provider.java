@@ -1,6 +1,7 @@
 package dev.handofffence;
 
 import dev.handofffence.internal.store.Identifiers;
+import dev.handofffence.internal.store.TimeLimits;
 import dev.handofffence.internal.validation.Arguments;
 import java.time.Duration;
 import java.util.List;
@@ -105,7 +106,7 @@ public final class Provider {
    */
   public Provider circuitBreaker(int failureThreshold, Duration cooldown) {
     Arguments.between("failureThreshold", failureThreshold, 1, 10_000);
-    Arguments.between("cooldown", cooldown, Duration.ofMillis(100), Duration.ofMinutes(15));
+    Arguments.between("cooldown", cooldown, Duration.ofMillis(100), TimeLimits.MAX_COOLDOWN);
     return new Provider(name, limit, limitPerScope, failureThreshold, cooldown, accountPerScope);
   }
 

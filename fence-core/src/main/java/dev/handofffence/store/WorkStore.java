@@ -3,6 +3,7 @@ package dev.handofffence.store;
 import dev.handofffence.Encryption;
 import dev.handofffence.FenceException;
 import dev.handofffence.internal.admin.DefaultWorkStore;
+import dev.handofffence.internal.store.TimeLimits;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -89,7 +90,7 @@ public interface WorkStore {
    * @throws FenceException as described for {@link #rotateEpoch(String, String, Duration)}
    */
   default UUID rotateEpoch(String actor, String reason) {
-    return rotateEpoch(actor, reason, Duration.ofMinutes(1));
+    return rotateEpoch(actor, reason, TimeLimits.OPERATOR_LOCK_TIMEOUT);
   }
 
   /**

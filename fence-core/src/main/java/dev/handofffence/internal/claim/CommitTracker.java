@@ -19,6 +19,7 @@ import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.store.ServerMonitor;
 import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.TimeLimits;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -154,7 +155,7 @@ public final class CommitTracker {
     boolean isDue = nextRunOnceAt - System.nanoTime() <= 0 || failover != runOnceFailover;
     if (isDue) {
       RoundTrip.execute(runtime, CommitTrackerSql.REGISTER_RUN_ONCE, binds());
-      nextRunOnceAt = System.nanoTime() + TimeUnit.HOURS.toNanos(1);
+      nextRunOnceAt = System.nanoTime() + TimeLimits.RUN_ONCE_INTERVAL.toNanos();
       runOnceFailover = failover;
     }
     return isDue;

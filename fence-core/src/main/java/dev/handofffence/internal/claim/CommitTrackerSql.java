@@ -15,11 +15,11 @@ import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.generated.routines.RegisterRunOnce;
 import dev.handofffence.internal.sql.FunctionCall;
 import dev.handofffence.internal.sql.Script;
-import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
 import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.internal.store.StoreSql;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.UUID;
 import org.jooq.Condition;
@@ -79,11 +79,14 @@ final class CommitTrackerSql {
               select(new FunctionCall(new RegisterRunOnce()).build())
                   .where(StoreSql.IS_USABLE_BY_KEY)));
 
+  /** For this long after a failover, a worker releases the claims whose response it has lost. */
+  private static final Duration UNRECEIVED_CLAIM_PERIOD = Duration.ofHours(1);
+
   private static final Condition HAS_RECENT_FAILOVER =
       field(select(max(FAILOVER.DETECTED_AT)).from(FAILOVER))
-          .gt(Times.plusSeconds(SessionSettings.clock(), inline(-3_600)));
+          .gt(Times.ago(UNRECEIVED_CLAIM_PERIOD));
 
-  /** The worker's leases that it has not heard of, if a failover is less than an hour old. */
+  /** The worker's leases that it has not heard of, if there was a recent failover. */
   static final Statement UNRECEIVED =
       Statement.ofRows(
           select(

@@ -1,7 +1,7 @@
 package dev.handofffence.internal.claim;
 
 import dev.handofffence.WorkContract;
-import dev.handofffence.internal.lifecycle.Losses;
+import dev.handofffence.internal.store.TimeLimits;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -62,7 +62,7 @@ final class Routes {
     Stored last = stored.get(route.key());
     return last != null
         && last.route.equals(route)
-        && System.nanoTime() - last.nanoTime < Losses.DECLARATION_INTERVAL.toNanos();
+        && System.nanoTime() - last.nanoTime < TimeLimits.DECLARATION_INTERVAL.toNanos();
   }
 
   void markStored(List<Route> routes, long nanoTime) {

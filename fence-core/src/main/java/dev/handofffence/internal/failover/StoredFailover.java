@@ -3,9 +3,9 @@ package dev.handofffence.internal.failover;
 import static dev.handofffence.generated.Tables.FAILOVER;
 import static dev.handofffence.generated.Tables.FAILOVER_ANSWER;
 
-import dev.handofffence.internal.lifecycle.Losses;
 import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.store.TimeLimits;
 import dev.handofffence.internal.view.Views;
 import dev.handofffence.operator.FailoverView;
 import java.time.Instant;
@@ -58,7 +58,9 @@ record StoredFailover(
 
   @Override
   public Optional<Instant> replayPeriodEndsAt() {
-    return sendsIntact ? Optional.empty() : Optional.of(detectedAt.plus(Losses.MIN_REPLAY_PERIOD));
+    return sendsIntact
+        ? Optional.empty()
+        : Optional.of(detectedAt.plus(TimeLimits.MIN_REPLAY_PERIOD));
   }
 
   @Override

@@ -8,6 +8,7 @@ import dev.handofffence.Effect;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.lifecycle.FailoverLog.Failover;
+import dev.handofffence.internal.store.TimeLimits;
 import dev.handofffence.operator.SuspendReason;
 import java.time.Duration;
 import java.time.Instant;
@@ -24,10 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Losses {
 
-  /** A worker stores its declaration with a claim, unless it has done so within this time. */
-  public static final Duration DECLARATION_INTERVAL = Duration.ofMinutes(1);
-
-  public static final Duration MIN_REPLAY_PERIOD = Duration.ofHours(1);
+  /** The longest replay period of a job that has a reconciler and whose sends may be repeated. */
   private static final Duration MAX_KEYED_REPLAY_PERIOD = Duration.ofHours(12);
 
   private final Job job;
@@ -92,7 +90,8 @@ public final class Losses {
       return present;
     }
     Instant changedAt = route.changedAt();
-    boolean hasChanged = changedAt != null && changedAt.plus(DECLARATION_INTERVAL).isAfter(start);
+    boolean hasChanged =
+        changedAt != null && changedAt.plus(TimeLimits.DECLARATION_INTERVAL).isAfter(start);
     return hasChanged ? Declaration.UNCOVERED : route.declaration();
   }
 
@@ -168,7 +167,7 @@ public final class Losses {
   }
 
   private Instant endOfReplayPeriod(Failover failover) {
-    Instant minimum = failover.detectedAt().plus(MIN_REPLAY_PERIOD);
+    Instant minimum = failover.detectedAt().plus(TimeLimits.MIN_REPLAY_PERIOD);
     Instant maximum = minimum;
     if (present.safety() == ProviderSafety.RECONCILE_BEFORE_RETRY) {
       maximum = Instant.MAX;

@@ -22,6 +22,7 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.ProviderKey;
+import dev.handofffence.internal.store.TimeLimits;
 import dev.handofffence.internal.store.WorkReader;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -219,7 +220,7 @@ record Firing(
     boolean skipsAll = schedule.get(SCHEDULE.PAUSED) || overlaps || hasExpired();
     boolean isCalendar = Recurrence.of(schedule).isCalendar();
     PlannedRun first = PlannedRun.nextOf(schedule);
-    Instant overdueAt = first.at().plus(FiringPlan.MAX_LATENESS);
+    Instant overdueAt = first.at().plus(TimeLimits.MAX_LATENESS);
     boolean wasMissed = !skipsAll && overdueAt.isBefore(schedule.get(FiringSql.NOW));
     UndeclaredTime undeclared =
         wasMissed && !isCalendar ? undeclaredTime(overdueAt) : UndeclaredTime.NONE;

@@ -1,7 +1,7 @@
 package dev.handofffence.internal.schedule;
 
 import dev.handofffence.Schedule;
-import java.time.Duration;
+import dev.handofffence.internal.store.TimeLimits;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,9 +17,6 @@ import java.util.function.UnaryOperator;
 record FiringPlan(List<PlannedRun> enqueued, List<PlannedRun> skipped, PlannedRun next) {
   private static final int MAX_ENQUEUED = 100;
   private static final int MAX_SKIPPED = 10_000;
-
-  /** A run is overdue if it is later than this. {@code CatchUp.NONE} then skips it. */
-  static final Duration MAX_LATENESS = Duration.ofMinutes(1);
 
   /**
    * Decides which of the runs from {@code first} until {@code now} to enqueue. {@code catchUp} says
@@ -44,7 +41,8 @@ record FiringPlan(List<PlannedRun> enqueued, List<PlannedRun> skipped, PlannedRu
           switch (catchUp) {
             case ALL -> true;
             case LATEST -> next.at().isAfter(now);
-            case NONE -> next.at().isAfter(now) && !run.at().plus(MAX_LATENESS).isBefore(now);
+            case NONE ->
+                next.at().isAfter(now) && !run.at().plus(TimeLimits.MAX_LATENESS).isBefore(now);
           };
       (fires && !isExcluded.test(run) ? enqueued : skipped).add(run);
       run = next;

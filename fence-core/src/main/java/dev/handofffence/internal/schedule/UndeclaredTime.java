@@ -4,6 +4,7 @@ import static dev.handofffence.generated.Tables.SCHEDULE;
 import static dev.handofffence.generated.Tables.WORKER;
 
 import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.store.TimeLimits;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -41,7 +42,7 @@ record UndeclaredTime(Instant from, Instant until) {
       Instant from =
           latest(worker.get(WORKER.STARTED_AT).plus(offset), schedule.get(SCHEDULE.NEXT_AT));
       Instant until = earliest(worker.get(FiringSql.LAST_SEEN_AT), declaredAt).plus(offset);
-      if (from.plus(FiringPlan.MAX_LATENESS).isBefore(until)
+      if (from.plus(TimeLimits.MAX_LATENESS).isBefore(until)
           && Stream.of(worker.get(WORKER.CONTRACTS)).anyMatch(contracts::contains)) {
         time = new UndeclaredTime(earliest(time.from, from), latest(time.until, until));
       }

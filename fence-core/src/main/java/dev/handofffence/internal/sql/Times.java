@@ -46,6 +46,11 @@ public final class Times {
     return DSL.field("({0} + make_interval(secs => {1}))", SQLDataType.INSTANT, time, seconds);
   }
 
+  /** Returns the database's clock minus a fixed duration, in whole seconds. */
+  public static Field<Instant> ago(Duration duration) {
+    return plusSeconds(SessionSettings.clock(), DSL.inline(-duration.toSeconds()));
+  }
+
   public static Field<Instant> plusMicros(Field<Instant> time, Field<Long> micros) {
     return plus(time, ofMicros(micros));
   }

@@ -16,6 +16,9 @@ import org.jooq.DSLContext;
  */
 final class StoreTimeSql {
 
+  /** A copy of {@code TimeLimits.LEASE_MARGIN}, which the library's module does not export. */
+  static final Duration LEASE_MARGIN = Duration.ofMillis(100);
+
   /**
    * A subquery of everything that a worker waits for, such as due times, deadlines, lease
    * expirations and reviews after a failover. {@code at} is the time of the event. {@code changes}
@@ -160,11 +163,12 @@ final class StoreTimeSql {
   static void outlastLeaseMargin(DSLContext tx) {
     tx.fetch(
         """
-        select pg_sleep(0.1) where exists (
+        select pg_sleep(? / 1000.0) where exists (
           select from pg_locks
           where database = (select oid from pg_database where datname = current_database())
             and relation = 'durable.handoff'::regclass and mode = 'RowExclusiveLock')
-        """);
+        """,
+        LEASE_MARGIN.toMillis());
   }
 
   static Optional<Duration> nextEvent(DSLContext tx) {

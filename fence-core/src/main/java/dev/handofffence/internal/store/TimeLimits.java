@@ -1,0 +1,34 @@
+package dev.handofffence.internal.store;
+
+import java.time.Duration;
+
+/**
+ * The fixed time limits of the protocol that several packages need, or that the migrations or the
+ * test kit repeat. Tests compare those copies with these values. Every other limit is a constant of
+ * the class or SQL function that applies it.
+ */
+public final class TimeLimits {
+
+  /** How long an operator's change waits for an exclusive lock by default. */
+  public static final Duration OPERATOR_LOCK_TIMEOUT = Duration.ofMinutes(1);
+
+  /** The longest cooldown of a circuit breaker, whether it was configured or has doubled. */
+  public static final Duration MAX_COOLDOWN = Duration.ofMinutes(15);
+
+  /** A schedule's run is overdue if it is later than this. {@code CatchUp.NONE} then skips it. */
+  public static final Duration MAX_LATENESS = Duration.ofMinutes(1);
+
+  /** A worker stores its declaration with a claim, unless it has done so within this time. */
+  public static final Duration DECLARATION_INTERVAL = Duration.ofMinutes(1);
+
+  /** How often the use of {@code runOnce} is recorded. */
+  public static final Duration RUN_ONCE_INTERVAL = Duration.ofHours(1);
+
+  /** For at least this long after a failover is detected, a new job may repeat a lost one. */
+  public static final Duration MIN_REPLAY_PERIOD = Duration.ofHours(1);
+
+  /** The time that the lease and the deadline must have left for the fence's short entry. */
+  public static final Duration LEASE_MARGIN = Duration.ofMillis(100);
+
+  private TimeLimits() {}
+}
