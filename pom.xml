@@ -713,6 +713,7 @@
         <module>internal/spring-boot-4-tests</module>
         <module>internal/quarkus-tests</module>
         <module>internal/kotlin-tests</module>
+        <module>internal/patroni-tests</module>
       </modules>
       <properties>
         <fence.test.excludedGroups>scale</fence.test.excludedGroups>
@@ -732,6 +733,14 @@
       <properties>
         <fence.test.excludedGroups>scale</fence.test.excludedGroups>
       </properties>
+    </profile>
+
+    <!-- Used by the patroni rail. -->
+    <profile>
+      <id>patroni</id>
+      <modules>
+        <module>internal/patroni-tests</module>
+      </modules>
     </profile>
 
     <!-- The default build excludes the benchmarks and their dependencies. -->

@@ -86,16 +86,6 @@
       <artifactId>test-support</artifactId>
       <scope>test</scope>
     </dependency>
-    <dependency><!-- this and the next one are for the patroni rail -->
-      <groupId>org.flywaydb</groupId>
-      <artifactId>flyway-database-postgresql</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.zaxxer</groupId>
-      <artifactId>HikariCP</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
 
   <build>

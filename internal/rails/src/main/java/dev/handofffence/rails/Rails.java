@@ -80,9 +80,6 @@ final class Rails {
     List.of("patroni", "etcd", "pgbouncer", "promtool")
         .forEach(program -> Conditions.requireProgram(program, "--version"));
     Conditions.requireProgram("haproxy", "-v");
-    List<String> arguments = new ArrayList<>(MavenLauncher.WITHOUT_STATIC_CHECKS);
-    arguments.add("-Dtest=*PatroniIT");
-    arguments.add("-Dsurefire.failIfNoSpecifiedTests=false");
-    return arguments;
+    return List.of("-Ppatroni", "-Dtest=*PatroniIT", "-Dsurefire.failIfNoSpecifiedTests=false");
   }
 }

@@ -1,6 +1,6 @@
-package dev.handofffence.telemetry.patroni;
+package dev.handofffence.patroni;
 
-import static dev.handofffence.telemetry.patroni.Programs.await;
+import static dev.handofffence.patroni.Programs.await;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;

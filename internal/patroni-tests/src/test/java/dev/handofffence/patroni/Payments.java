@@ -1,4 +1,4 @@
-package dev.handofffence.telemetry.patroni;
+package dev.handofffence.patroni;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.Evidence;

@@ -1,4 +1,4 @@
-package dev.handofffence.telemetry.patroni;
+package dev.handofffence.patroni;
 
 import static java.util.stream.Collectors.joining;
 
@@ -70,7 +70,7 @@ final class Alerts {
                 exp_samples: []
         """
             .formatted(
-                Path.of("monitoring", "prometheus-alerts.yml").toAbsolutePath(),
+                Path.of("../../modules/fence-telemetry/monitoring/prometheus-alerts.yml").toAbsolutePath(),
                 SCRAPE_SECONDS,
                 series,
                 scrapes.size() * SCRAPE_SECONDS + 800);

@@ -1,7 +1,7 @@
-package dev.handofffence.telemetry.patroni;
+package dev.handofffence.patroni;
 
-import static dev.handofffence.telemetry.patroni.Programs.await;
-import static dev.handofffence.telemetry.patroni.Programs.freePort;
+import static dev.handofffence.patroni.Programs.await;
+import static dev.handofffence.patroni.Programs.freePort;
 import static java.util.stream.Collectors.joining;
 
 import java.io.IOException;

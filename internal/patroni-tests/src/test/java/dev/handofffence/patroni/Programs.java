@@ -1,4 +1,4 @@
-package dev.handofffence.telemetry.patroni;
+package dev.handofffence.patroni;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,4 +1,4 @@
-package dev.handofffence.telemetry.patroni;
+package dev.handofffence.patroni;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;

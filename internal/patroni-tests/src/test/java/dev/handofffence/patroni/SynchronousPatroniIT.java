@@ -1,4 +1,4 @@
-package dev.handofffence.telemetry.patroni;
+package dev.handofffence.patroni;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
