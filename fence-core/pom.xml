@@ -17,6 +17,8 @@
     <forkCount>3</forkCount><!-- most modules wait for this one, and its tests often wait for a lock or a poll -->
     <maven.deploy.skip>false</maven.deploy.skip>
     <flatten.mode>ossrh</flatten.mode>
+    <jacoco.version>0.8.15</jacoco.version>
+    <jackson3.oldest.version>3.0.2</jackson3.oldest.version>
   </properties>
 
   <dependencies>
@@ -119,6 +121,7 @@
     <dependency>
       <groupId>com.tngtech.archunit</groupId>
       <artifactId>archunit-junit6</artifactId>
+      <version>${archunit.version}</version>
       <scope>test</scope>
     </dependency>
   </dependencies>
@@ -193,7 +196,8 @@
       </build>
     </profile>
 
-    <!-- Extends the parent profile with the same id. -->
+    <!-- mvn verify -Dapi.baseline=0.1.0: compares the exported packages with a released version.
+         Incompatible changes require a new minor version before 1.0, and a new major version afterwards. -->
     <profile>
       <id>api-baseline</id>
       <activation>
@@ -204,8 +208,85 @@
       <build>
         <plugins>
           <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>baseline-is-another-version</id>
+                <phase>validate</phase>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <skip>false</skip>
+                  <rules>
+                    <requireProperty>
+                      <property>revision</property>
+                      <regex>(?!\Q${api.baseline}\E$).*</regex>
+                      <regexMessage>revision must differ from api.baseline (${api.baseline}).</regexMessage>
+                    </requireProperty>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <!-- Before 1.0, japicmp either forbids breaks in minor and patch releases or allows them in both.
+               So it checks such a version only if the baseline has the same minor version. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>detect-patch-release</id>
+                <phase>validate</phase>
+                <goals>
+                  <goal>run</goal>
+                </goals>
+                <configuration>
+                  <exportAntProperties>true</exportAntProperties>
+                  <target>
+                    <condition property="api.patchRelease" else="false">
+                      <matches string="${api.baseline} ${revision}" pattern="^(\d+\.\d+\.)\S+ \1" />
+                    </condition>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
             <groupId>com.github.siom79.japicmp</groupId>
             <artifactId>japicmp-maven-plugin</artifactId>
+            <version>0.27.0</version>
+            <configuration>
+              <oldVersion>
+                <dependency>
+                  <groupId>${project.groupId}</groupId>
+                  <artifactId>${project.artifactId}</artifactId>
+                  <version>${api.baseline}</version>
+                  <type>jar</type>
+                </dependency>
+              </oldVersion>
+              <parameter>
+                <excludes>
+                  <exclude>dev.handofffence.internal</exclude>
+                </excludes>
+                <breakBuildBasedOnSemanticVersioning>true</breakBuildBasedOnSemanticVersioning>
+                <breakBuildBasedOnSemanticVersioningForMajorVersionZero>${api.patchRelease}</breakBuildBasedOnSemanticVersioningForMajorVersionZero>
+                <onlyModified>true</onlyModified>
+                <skipHtmlReport>true</skipHtmlReport>
+                <skipMarkdownReport>true</skipMarkdownReport>
+                <skipXmlReport>true</skipXmlReport>
+              </parameter>
+            </configuration>
+            <executions>
+              <execution>
+                <id>compare-api</id>
+                <phase>verify</phase>
+                <goals>
+                  <goal>cmp</goal>
+                </goals>
+              </execution>
+            </executions>
           </plugin>
         </plugins>
       </build>

@@ -17,6 +17,7 @@
   <properties>
     <forkCount>1</forkCount>
     <kotlin.compiler.daemon>false</kotlin.compiler.daemon><!-- a daemon would outlive the build -->
+    <kotlin.version>2.4.21</kotlin.version>
   </properties>
 
   <dependencyManagement>

@@ -17,6 +17,8 @@
   <properties>
     <maven.deploy.skip>false</maven.deploy.skip>
     <flatten.mode>ossrh</flatten.mode>
+    <axe-core.version>4.11.3</axe-core.version>
+    <playwright.version>1.64.0</playwright.version>
   </properties>
 
   <dependencies>

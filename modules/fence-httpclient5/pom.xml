@@ -17,6 +17,7 @@
   <properties>
     <maven.deploy.skip>false</maven.deploy.skip>
     <flatten.mode>ossrh</flatten.mode>
+    <httpclient5.version>5.5.2</httpclient5.version><!-- that of the oldest supported Spring Boot -->
   </properties>
 
   <dependencies>

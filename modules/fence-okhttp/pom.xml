@@ -17,6 +17,7 @@
   <properties>
     <maven.deploy.skip>false</maven.deploy.skip>
     <flatten.mode>ossrh</flatten.mode>
+    <okhttp.version>4.12.0</okhttp.version><!-- oldest supported release -->
   </properties>
 
   <dependencies>
