@@ -129,9 +129,8 @@
     <errorprone.args>-XepExcludedPaths:.*/target/generated-sources/.*</errorprone.args>
     <!-- Generated records accept null wherever a column does; only hand-written code is checked for nullness. -->
     <nullaway.args>-Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=dev.handofffence -XepOpt:NullAway:UnannotatedSubPackages=dev.handofffence.generated.tables,dev.handofffence.shop.db -XepOpt:NullAway:JSpecifyMode=${nullaway.jspecify}</nullaway.args>
-    <!-- Compiler arguments that enable Error Prone. -proc:none is the placeholder for "disabled"; -Pfull also checks test sources. -->
+    <!-- The compiler argument with which -Pfull enables Error Prone and NullAway. -->
     <errorprone.main>-Xplugin:ErrorProne ${errorprone.args} ${nullaway.args}</errorprone.main>
-    <errorprone.tests>-proc:none</errorprone.tests>
   </properties>
 
   <dependencyManagement>
@@ -368,6 +367,25 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>check-tools</id>
+            <inherited>false</inherited>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <rules>
+                <requireMavenVersion>
+                  <version>[3.8,)</version>
+                </requireMavenVersion>
+                <requireJavaVersion>
+                  <version>[17,)</version>
+                </requireJavaVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -393,10 +411,6 @@
             </configuration>
           </execution>
         </executions>
-      </plugin>
-      <plugin>
-        <groupId>com.diffplug.spotless</groupId>
-        <artifactId>spotless-maven-plugin</artifactId>
       </plugin>
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
@@ -441,40 +455,15 @@
                    absent on purpose), requires-automatic (pgjdbc is an automatic module). -->
               <arg>-Xlint:all,-processing,-classfile,-requires-automatic</arg>
               <arg>-Werror</arg>
-              <arg>-XDcompilePolicy=simple</arg>
-              <arg>--should-stop=ifError=FLOW</arg>
-              <!-- NullAway needs type annotations from class files, which newer JDKs expose only with this flag. -->
-              <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
             </compilerArgs>
-            <annotationProcessorPaths>
-              <path>
-                <groupId>com.google.errorprone</groupId>
-                <artifactId>error_prone_core</artifactId>
-                <version>${errorprone.version}</version>
-              </path>
-              <path>
-                <groupId>com.uber.nullaway</groupId>
-                <artifactId>nullaway</artifactId>
-                <version>${nullaway.version}</version>
-              </path>
-            </annotationProcessorPaths>
           </configuration>
           <executions>
             <execution>
               <id>default-compile</id>
               <configuration>
                 <compilerArgs combine.children="append">
-                  <arg>${errorprone.main}</arg>
                   <arg>-Xdoclint:all/protected</arg>
                   <arg>-Xdoclint/package:${javadoc.packages}</arg>
-                </compilerArgs>
-              </configuration>
-            </execution>
-            <execution>
-              <id>default-testCompile</id>
-              <configuration>
-                <compilerArgs combine.children="append">
-                  <arg>${errorprone.tests}</arg>
                 </compilerArgs>
               </configuration>
             </execution>
@@ -587,26 +576,6 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-enforcer-plugin</artifactId>
           <version>3.7.0</version>
-          <executions>
-            <execution>
-              <id>enforce</id>
-              <goals>
-                <goal>enforce</goal>
-              </goals>
-              <configuration>
-                <rules>
-                  <requireMavenVersion>
-                    <version>[3.8,)</version>
-                  </requireMavenVersion>
-                  <requireJavaVersion>
-                    <version>[17,)</version>
-                  </requireJavaVersion>
-                  <banDuplicatePomDependencyVersions />
-                  <dependencyConvergence />
-                </rules>
-              </configuration>
-            </execution>
-          </executions>
         </plugin>
         <!-- Published POMs are self-contained: no parent and no ${revision}. -->
         <plugin>
@@ -646,15 +615,6 @@
               <removeUnusedImports />
             </java>
           </configuration>
-          <executions>
-            <execution>
-              <id>check-format</id>
-              <phase>validate</phase>
-              <goals>
-                <goal>check</goal>
-              </goals>
-            </execution>
-          </executions>
         </plugin>
         <plugin>
           <groupId>org.jooq</groupId>
@@ -679,7 +639,7 @@
   </build>
 
   <profiles>
-    <!-- mvn verify -Pfull: adds the slow tests, the runs on other frameworks and static analysis of test sources.
+    <!-- mvn verify -Pfull: adds the slow tests, the runs on other frameworks, the format check and static analysis.
          A profile with the same id in fence-core adds the coverage gate. -->
     <profile>
       <id>full</id>
@@ -693,8 +653,67 @@
         <fence.test.excludedGroups>scale</fence.test.excludedGroups>
         <forkCount>2</forkCount>
         <fence.browser>required</fence.browser>
-        <errorprone.tests>${errorprone.main}</errorprone.tests>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>check-dependencies</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <banDuplicatePomDependencyVersions />
+                    <dependencyConvergence />
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>check-format</id>
+                <phase>validate</phase>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <compilerArgs combine.children="append">
+                <arg>${errorprone.main}</arg>
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <!-- NullAway needs type annotations from class files, which newer JDKs expose only with this flag. -->
+                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
+              </compilerArgs>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${errorprone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <!-- A test selected with -Dtest runs even if it is tagged slow. -->
     <profile>
@@ -733,8 +752,6 @@
         </property>
       </activation>
       <properties>
-        <enforcer.skip>true</enforcer.skip>
-        <spotless.check.skip>true</spotless.check.skip>
         <skipTests>true</skipTests>
       </properties>
       <build>
@@ -827,8 +844,6 @@
         </property>
       </activation>
       <properties>
-        <enforcer.skip>true</enforcer.skip>
-        <spotless.check.skip>true</spotless.check.skip>
         <maven.test.skip>true</maven.test.skip>
       </properties>
       <build>
@@ -840,9 +855,6 @@
     <profile>
       <id>quickstart</id>
       <properties>
-        <errorprone.main>-proc:none</errorprone.main>
-        <enforcer.skip>true</enforcer.skip>
-        <spotless.check.skip>true</spotless.check.skip>
         <maven.test.skip>true</maven.test.skip>
       </properties>
       <build>
@@ -857,9 +869,6 @@
         <module>examples/peers</module>
       </modules>
       <properties>
-        <errorprone.main>-proc:none</errorprone.main>
-        <enforcer.skip>true</enforcer.skip>
-        <spotless.check.skip>true</spotless.check.skip>
         <maven.test.skip>true</maven.test.skip>
       </properties>
       <build>
@@ -871,9 +880,6 @@
     <profile>
       <id>shop</id>
       <properties>
-        <errorprone.main>-proc:none</errorprone.main>
-        <enforcer.skip>true</enforcer.skip>
-        <spotless.check.skip>true</spotless.check.skip>
         <maven.test.skip>true</maven.test.skip>
       </properties>
       <build>
@@ -898,8 +904,6 @@
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
         <argLine/>
         <fence.test.excludedGroups/>
-        <enforcer.skip>true</enforcer.skip>
-        <spotless.check.skip>true</spotless.check.skip>
         <skipTests>true</skipTests>
       </properties>
       <build>
@@ -911,9 +915,6 @@
     <profile>
       <id>citus</id>
       <properties>
-        <errorprone.main>-proc:none</errorprone.main>
-        <enforcer.skip>true</enforcer.skip>
-        <spotless.check.skip>true</spotless.check.skip>
         <skipTests>true</skipTests>
       </properties>
       <build>

@@ -53,7 +53,7 @@ function buildJavadoc() {
     .filter((module) => read(repository, module, 'pom.xml').includes('<maven.deploy.skip>false'))
     .filter((module) => fs.existsSync(path.join(repository, module, 'src/main/java/dev')))
   const classPathFile = 'target/site-classpath.txt'
-  run(repository, 'mvn', '-q', '-pl', modules.join(','), '-am', '-Derrorprone.main=-proc:none', '-Dspotless.check.skip', ...process.argv.slice(2),
+  run(repository, 'mvn', '-q', '-pl', modules.join(','), '-am', ...process.argv.slice(2),
     'compile', 'org.apache.maven.plugins:maven-dependency-plugin:3.9.0:build-classpath', `-Dmdep.outputFile=${classPathFile}`, '-DincludeScope=compile')
   const classPath = modules.flatMap((module) => [
     path.join(repository, module, 'target/classes'),
