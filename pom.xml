@@ -897,7 +897,7 @@
       </properties>
     </profile>
 
-    <!-- mvn -Psoak -pl modules/fence-test -am [-Dtest=LedgerSoak] [-Dsoak.histories=10000] [-Dsoak.seed=1]: runs only the soak tests. -->
+    <!-- mvn -Psoak -pl modules/fence-test -am [-Dtest=LedgerSoak] [-Dsoak.histories=10000]: runs only the soak tests. -->
     <profile>
       <id>soak</id>
       <properties>

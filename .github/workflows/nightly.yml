@@ -8,6 +8,10 @@ on:
 permissions:
   contents: read
 
+env:
+  # Each run has a new seed for the randomized tests. Rerunning a failed job keeps it.
+  FENCE_TEST_SEED: ${{ github.run_id }}
+
 jobs:
   rail:
     runs-on: ubuntu-24.04
@@ -48,7 +52,7 @@ jobs:
 
   long-tests:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 240
     strategy:
       fail-fast: false
       matrix:

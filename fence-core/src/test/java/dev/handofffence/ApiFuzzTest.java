@@ -2,6 +2,8 @@ package dev.handofffence;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.testing.Seed;
+import org.junit.jupiter.api.extension.ExtendWith;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
@@ -46,9 +48,9 @@ import org.junit.jupiter.api.Test;
  */
 @SuppressWarnings("NullAway") // passes null on purpose
 @Tag("slow")
+@ExtendWith(Seed.class)
 class ApiFuzzTest {
 
-  private static final long SEED = Long.getLong("fuzz.seed", 1);
   private static final WorkContract<String, String> CONTRACT =
       WorkContract.of("a", String.class, String.class, ProviderSafety.PROVIDER_KEYED);
 
@@ -71,7 +73,7 @@ class ApiFuzzTest {
         "注".repeat(200),
         "x".repeat(200),
         "x".repeat(10_000));
-    Random random = new Random(SEED);
+    Random random = new Random(Seed.value());
     for (int limit : List.of(0x80, 0x800, Character.MAX_CODE_POINT)) {
       add(String.class, new String(random.ints(20, 0x20, limit).toArray(), 0, 20));
     }
@@ -128,7 +130,7 @@ class ApiFuzzTest {
 
   @AfterEach
   void reportDefects() {
-    assertThat(defects).as("-Dfuzz.seed=" + SEED).isEmpty();
+    assertThat(defects).isEmpty();
   }
 
   @Test

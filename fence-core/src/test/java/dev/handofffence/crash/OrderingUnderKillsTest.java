@@ -5,6 +5,8 @@ import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.handofffence.testing.Seed;
+import org.junit.jupiter.api.extension.ExtendWith;
 import dev.handofffence.Evidence;
 import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
@@ -43,6 +45,7 @@ import org.postgresql.ds.PGSimpleDataSource;
  * itself, so the history checker does not depend on the library's positions.
  */
 @Tag("slow")
+@ExtendWith(Seed.class)
 class OrderingUnderKillsTest {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
@@ -60,8 +63,7 @@ class OrderingUnderKillsTest {
 
   @Test
   void jobs_startInCommitOrder() throws Exception {
-    long seed = Long.getLong("ordering.seed", System.nanoTime());
-    System.out.println("-Dordering.seed=" + seed);
+    long seed = Seed.value();
     recordCommitOrder();
     try {
       KILLED_AT.forEach(this::startWorker);

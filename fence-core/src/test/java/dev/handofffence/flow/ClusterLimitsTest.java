@@ -7,6 +7,8 @@ import static dev.handofffence.flow.FlowFixture.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
+import dev.handofffence.testing.Seed;
+import org.junit.jupiter.api.extension.ExtendWith;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.Limit;
 import dev.handofffence.Provider;
@@ -43,6 +45,7 @@ import org.postgresql.ds.PGSimpleDataSource;
  * even if processes are killed at random. The limits apply both per provider and per scope.
  */
 @Tag("slow")
+@ExtendWith(Seed.class)
 class ClusterLimitsTest {
 
   @AutoClose private final FlowFixture flow = new FlowFixture();
@@ -114,8 +117,7 @@ class ClusterLimitsTest {
 
   @Test
   void killedWorkers_neverExceedALimit() throws Exception {
-    long seed = System.nanoTime();
-    Random random = new Random(seed);
+    Random random = new Random(Seed.value());
     List<ChildJvm> nodes = new ArrayList<>();
     try {
       for (int i = 0; i < 3; i++) {
@@ -143,7 +145,7 @@ class ClusterLimitsTest {
             flow.store.database.queryValue(
                 "SELECT concat_ws(' ', concurrency, rate, period, scope_concurrency, scope_rate, scope_period) FROM durable.provider JOIN durable.provider_contract USING (provider) WHERE provider = 'stripe'"))
         .isEqualTo("4 40 00:00:00.5 2 20 00:00:00.5");
-    assertThat(HistoryChecker.check(flow.store.database.superuser())).as("seed %d", seed).isEmpty();
+    assertThat(HistoryChecker.check(flow.store.database.superuser())).isEmpty();
   }
 
   /**
@@ -154,9 +156,8 @@ class ClusterLimitsTest {
   void killedWorkers_useNinetyPercentOfTheAllowance_inEqualShares() throws Exception {
     flow.store.database.execute(
         "CREATE TABLE public.ledger (scope text); GRANT INSERT ON public.ledger TO PUBLIC");
-    Random random = new Random();
+    Random random = new Random(Seed.value());
     List<Integer> killDays = List.of(1 + random.nextInt(8), 9 + random.nextInt(8));
-    System.out.println("Kills on days " + killDays);
     Map<String, ChildJvm> nodes = new HashMap<>();
     try {
       List.of(start(), start(), start()).forEach(node -> nodes.put(node.next(), node));

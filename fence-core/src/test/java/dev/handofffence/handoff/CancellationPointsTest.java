@@ -7,6 +7,8 @@ import static dev.handofffence.testing.WirePoint.before;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.handofffence.testing.Seed;
+import org.junit.jupiter.api.extension.ExtendWith;
 import dev.handofffence.CancellationSource;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.HandoffResult;
@@ -38,6 +40,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * rolls back the whole call. A later cancellation is ignored. Cancellation never affects statements
  * that run after the fence call.
  */
+@ExtendWith(Seed.class)
 class CancellationPointsTest extends HandoffFixture {
 
   private CancellationSource source;
@@ -212,7 +215,7 @@ class CancellationPointsTest extends HandoffFixture {
   @Test
   @Tag("slow")
   void cancelAtAnyMoment_neverHitsALaterStatement() throws Exception {
-    long seed = System.nanoTime();
+    long seed = Seed.value();
     Random random = new Random(seed);
     caller.execute("SELECT 1");
     int canceled = 0;

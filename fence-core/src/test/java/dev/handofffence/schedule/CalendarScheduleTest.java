@@ -3,6 +3,8 @@ package dev.handofffence.schedule;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.handofffence.testing.Seed;
+import org.junit.jupiter.api.extension.ExtendWith;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.Schedule;
 import dev.handofffence.Work;
@@ -42,6 +44,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Bills with calendar schedules, and counts the charges of each period at the provider. */
+@ExtendWith(Seed.class)
 class CalendarScheduleTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final AuditInfo AUDIT = AuditInfo.reason("ticket 7");
@@ -83,8 +86,7 @@ class CalendarScheduleTest {
   @ValueSource(strings = {"daily", "weekly", "monthly"})
   @Tag("slow")
   void randomChangesAndOutages_chargeEachPeriodOnce(String kind) {
-    long seed = Long.getLong("seed", 1);
-    Random random = new Random(seed);
+    Random random = new Random(Seed.value());
     int days = kind.equals("daily") ? 1 : kind.equals("weekly") ? 7 : 31;
     queue.schedule(schedule(kind, 0, LocalTime.NOON, "UTC", "10 EUR"));
     Instant now = START;
@@ -113,7 +115,7 @@ class CalendarScheduleTest {
     LocalDate.of(2101, 1, kind.equals("weekly") ? 3 : 1)
         .datesUntil(LocalDate.ofInstant(now, ZoneOffset.UTC).plusDays(1))
         .forEach(day -> expected.add(label(kind, day)));
-    assertThat(charges).as("-Dseed=" + seed).containsExactlyInAnyOrderElementsOf(expected);
+    assertThat(charges).containsExactlyInAnyOrderElementsOf(expected);
   }
 
   private Schedule schedule(String kind, int day, LocalTime time, String zone, String price) {

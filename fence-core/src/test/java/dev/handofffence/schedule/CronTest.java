@@ -3,6 +3,8 @@ package dev.handofffence.schedule;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.handofffence.testing.Seed;
+import org.junit.jupiter.api.extension.ExtendWith;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.Schedule;
 import dev.handofffence.WorkContract;
@@ -31,6 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Compares the planned times of cron schedules with a test oracle. The oracle steps through time
  * and tests each local time against a handwritten predicate.
  */
+@ExtendWith(Seed.class)
 class CronTest {
   private static final WorkContract<String, String> REPORT =
       WorkContract.of("report", String.class, String.class, ProviderSafety.IDEMPOTENT);
@@ -126,8 +129,7 @@ class CronTest {
   /** Generates each field together with its values, so that the oracle parses nothing. */
   @Test
   void everyAcceptedForm_matchesTheOracle() {
-    long seed = Long.getLong("seed", 1);
-    Random random = new Random(seed);
+    Random random = new Random(Seed.value());
     List<String> months = List.of("JAN FEB MAR APR MAY JUN JUL AUG SEP OCT NOV DEC".split(" "));
     List<String> weekdays = List.of("SUN MON TUE WED THU FRI SAT".split(" "));
     for (int i = 0; i < 150; i++) {

@@ -2,6 +2,8 @@ package dev.handofffence.internal.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.testing.Seed;
+import org.junit.jupiter.api.extension.ExtendWith;
 import dev.handofffence.fixture.Store;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -12,6 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Compares {@link JsonSyntax} with PostgreSQL's parser. */
+@ExtendWith(Seed.class)
 class JsonSyntaxTest {
 
   private static final List<String> VALID =
@@ -25,7 +28,7 @@ class JsonSyntaxTest {
 
   @Test
   void damagedTexts_areJudgedAsByPostgresql() throws SQLException {
-    long seed = System.nanoTime();
+    long seed = Seed.value();
     Random random = new Random(seed);
     Object[] texts = Stream.generate(() -> damage(random)).limit(20_000).toArray();
     try (Store store = new Store();

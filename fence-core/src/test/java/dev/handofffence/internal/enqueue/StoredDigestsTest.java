@@ -2,6 +2,8 @@ package dev.handofffence.internal.enqueue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.testing.Seed;
+import org.junit.jupiter.api.extension.ExtendWith;
 import dev.handofffence.PayloadCodec;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
@@ -28,6 +30,7 @@ import org.junit.jupiter.api.Timeout;
  * contract key is the hash of a contract's settings. Existing jobs depend on these values, so they
  * must not change between releases.
  */
+@ExtendWith(Seed.class)
 class StoredDigestsTest {
 
   private static final PayloadCodec<String> TEXT = PayloadCodecs.text();
@@ -165,7 +168,7 @@ class StoredDigestsTest {
 
   @Test
   void numbers_areNormalizedLikeBigDecimal() {
-    long seed = System.nanoTime();
+    long seed = Seed.value();
     Random random = new Random(seed);
     for (int i = 0; i < 20_000; i++) {
       String number =

@@ -13,6 +13,8 @@ import static dev.handofffence.internal.model.Action.SUCCEED;
 import static dev.handofffence.internal.model.Action.SUCCEED_LATE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.testing.Seed;
+import org.junit.jupiter.api.extension.ExtendWith;
 import dev.handofffence.internal.model.Contract.Safety;
 import dev.handofffence.internal.model.Library.Job;
 import java.util.ArrayDeque;
@@ -31,15 +33,14 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Runs the same sequences of actions (histories) against the library and the protocol model, and
  * checks that both produce the same rows and results after each action.
  *
- * <p>Set {@code -Dmodel.steps=5} to explore longer histories exhaustively, and {@code
- * -Dmodel.seed=N} to reproduce a random history.
+ * <p>Set {@code -Dmodel.steps=5} to explore longer histories exhaustively.
  */
 @Tag("slow")
+@ExtendWith(Seed.class)
 class ConformanceTest {
 
   private static final int STEPS = Integer.getInteger("model.steps", 3);
   private static final int LONG_HISTORY_STEPS = Integer.getInteger("model.long", 100);
-  private static final long SEED = Long.getLong("model.seed", System.nanoTime());
 
   /** A modeled job and a real job with the same history. */
   private record Pair(Tables tables, Job job, List<Action> history) {}
@@ -106,7 +107,7 @@ class ConformanceTest {
   @ParameterizedTest
   @EnumSource
   void longHistory_matchesTheModel(Safety safety) throws Exception {
-    Random random = new Random(SEED);
+    Random random = new Random(Seed.value());
     Contract contract = new Contract(safety, 3);
     Transitions transitions = new Transitions(contract, EnumSet.allOf(Rule.class));
     try (Library library = new Library(contract)) {
@@ -115,11 +116,7 @@ class ConformanceTest {
         List<Action> actions = possible(pair.tables, transitions);
         Action action = actions.get(random.nextInt(actions.size()));
         pair = new Pair(pair.tables, pair.job, append(pair.history, action));
-        try {
-          perform(action, pair, library, transitions);
-        } catch (AssertionError e) {
-          throw new AssertionError("-Dmodel.seed=" + SEED, e);
-        }
+        perform(action, pair, library, transitions);
         if (pair.tables.hasSucceeded() || pair.tables.scopeDisabled) {
           pair = enqueue(library, transitions);
         }

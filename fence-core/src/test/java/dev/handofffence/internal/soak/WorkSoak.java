@@ -4,6 +4,8 @@ import static java.util.stream.Collectors.counting;
 import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.testing.Seed;
+import org.junit.jupiter.api.extension.ExtendWith;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.testing.PostgresServer;
@@ -23,10 +25,11 @@ import org.junit.jupiter.api.Timeout;
  * are worker crashes, server crashes, frozen worker processes and network failures. The test also
  * restores backups, cancels jobs, disables scopes, rotates the epoch and simulates deployments.
  *
- * <p>Run it with {@code mvn -Psoak -pl fence-core -am -Dsoak.minutes=10}. {@code -Dsoak.seed}
+ * <p>Run it with {@code mvn -Psoak -pl fence-core -am -Dsoak.minutes=10}. {@code FENCE_TEST_SEED}
  * repeats the random choices of an earlier run, but not its timing.
  */
 @Timeout(value = 1, unit = TimeUnit.DAYS) // soak.minutes sets the duration
+@ExtendWith(Seed.class)
 class WorkSoak {
 
   private static final Duration DRAIN_TIMEOUT = Duration.ofMinutes(30);
@@ -34,13 +37,11 @@ class WorkSoak {
   private final Duration duration =
       Duration.ofMillis(
           (long) (Double.parseDouble(System.getProperty("soak.minutes", "10")) * 60_000));
-  private final long seed =
-      Long.parseLong(
-          System.getProperty("soak.seed", Long.toString(new Random().nextInt(1_000_000))));
+  private final long seed = Seed.value();
 
   @Test
   void history_isValidAfterFaults() throws Exception {
-    report("seed " + seed + ", " + duration + "; repeat with -Dsoak.seed=" + seed);
+    report(duration + " with " + Seed.setting(seed));
     try (PostgresServer server = PostgresServer.startDurable();
         DurableDatabase database = DurableDatabase.fresh(server)) {
       try (SoakContext context = new SoakContext(database);

@@ -1,5 +1,7 @@
 package dev.handofffence.test.soak;
 
+import dev.handofffence.testing.Seed;
+import org.junit.jupiter.api.extension.ExtendWith;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -10,15 +12,16 @@ import org.junit.jupiter.api.Timeout;
  * providers' records. {@link Round} lists what happens, and {@link Oracle} what must hold.
  *
  * <p>Run it with {@code mvn -Psoak -pl modules/fence-test -am -Dtest=LedgerSoak}. Each round prints
- * its seed. To repeat one, pass that seed as {@code -Dsoak.seed} with {@code
+ * its seed. To repeat one, pass that seed as {@code FENCE_TEST_SEED} with {@code
  * -Dsoak.histories=1000}.
  */
 @Timeout(value = 1, unit = TimeUnit.DAYS)
+@ExtendWith(Seed.class)
 class LedgerSoak {
 
   @Test
   void effects_matchTheProvidersRecords_exceptInDocumentedCases() {
-    long seed = Long.getLong("soak.seed", new Random().nextInt(1_000_000));
+    long seed = Seed.value();
     new Simulation(seed, Integer.getInteger("soak.histories", 10_000)).run();
   }
 }

@@ -16,20 +16,22 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Verifies that the soak test ({@link LedgerSoak}) can find bugs. Each {@link Mutation} adds a
- * deliberate bug to the library, and one of five {@linkplain Round rounds} must detect it. To run
+ * deliberate bug to the library, and one of several {@linkplain Round rounds} must detect it. To run
  * only some mutations, set {@code -Dsoak.mutation} to a regular expression that matches their
  * names.
  */
-@Timeout(value = 15, unit = TimeUnit.MINUTES)
+@Timeout(value = 3, unit = TimeUnit.HOURS)
 class MutationSoak {
 
-  private static final long SEED = Long.getLong("soak.seed", 2);
+  /** Fixed even in the nightly build, because this test does not look for new bugs. */
+  private static final long SEED = 2;
 
   /**
-   * Many rounds never reach the case that {@code NO_LOSS_INTERVAL} breaks, and a seed does not fix
-   * the interleaving of threads.
+   * A seed does not fix the interleaving of threads, and some mutations are detected in only about
+   * one round of five. At that rate, 60 rounds miss a mutation about once in 650,000 runs. The test
+   * stops at the first detection, so the limit does not lengthen a run that passes.
    */
-  private static final int MAX_ROUNDS = 5;
+  private static final int MAX_ROUNDS = 60;
 
   @Test
   void unchangedLibrary_passesTheRound() {

@@ -2,6 +2,8 @@ package dev.handofffence.test.soak;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.testing.Seed;
+import org.junit.jupiter.api.extension.ExtendWith;
 import java.io.IOException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -10,11 +12,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Runs one small round of {@link LedgerSoak}. */
 @Tag("slow")
+@ExtendWith(Seed.class)
 class RandomHistoriesTest {
 
   @Test
   void effects_matchTheProvidersRecords_exceptInDocumentedCases() {
-    new Simulation(Long.getLong("soak.seed", 1), 200).run();
+    new Simulation(Seed.value(), 200).run();
   }
 
   /** Keeps a change to the library from breaking {@link MutationSoak} unnoticed. */

@@ -1,5 +1,6 @@
 package dev.handofffence.test.soak;
 
+import dev.handofffence.testing.Seed;
 import java.time.Duration;
 import java.time.LocalTime;
 import java.time.ZoneId;
@@ -33,7 +34,7 @@ public record Simulation(long seed, int histories, List<String> schemaChanges) i
     Map<String, Long> totals = new TreeMap<>();
     try {
       for (int round = 0; round * ROUND_SIZE < histories; round++) {
-        report("round with -Dsoak.seed=" + (seed + round));
+        report("round with " + Seed.setting(seed + round));
         try (Database database = new Database(schemaChanges)) {
           new Round(new Shop(database, seed + round, totals), Math.min(histories, ROUND_SIZE))
               .run();
