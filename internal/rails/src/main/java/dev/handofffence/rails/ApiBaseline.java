@@ -59,8 +59,7 @@ record ApiBaseline(RailRun run, Publication publication) {
   }
 
   private List<String> arguments(String version) {
-    List<String> arguments =
-        new ArrayList<>(
+    return 
             List.of(
                 "verify",
                 "-Dapi.baseline=" + publication.repository().version(),
@@ -69,8 +68,6 @@ record ApiBaseline(RailRun run, Publication publication) {
                 "-Dmaven.repo.local=" + publication.repository().folder(),
                 "-pl",
                 "fence-core",
-                "-am"));
-    arguments.addAll(MavenLauncher.WITHOUT_STATIC_CHECKS);
-    return arguments;
+                "-am");
   }
 }

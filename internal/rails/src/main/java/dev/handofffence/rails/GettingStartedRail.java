@@ -25,8 +25,7 @@ record GettingStartedRail(Versions versions) implements Rail {
         Publication.of(run, versions, List.of("fence-core", "fence-spring-boot-starter"));
     Path source = publication.source();
     Repository repository = publication.repository();
-    List<String> arguments = new ArrayList<>(tutorialArguments(run, repository));
-    arguments.addAll(MavenLauncher.WITHOUT_STATIC_CHECKS);
+    List<String> arguments = tutorialArguments(run, repository);
     try {
       run.maven("run the tutorials", source, arguments);
     } finally {

@@ -17,13 +17,6 @@ import org.apache.maven.shared.invoker.MavenInvocationException;
 /** Launches child builds with the current Maven installation and JDK. */
 final class MavenLauncher {
 
-  /**
-   * Skips the format check and static analysis. They do not change the artifacts, and the full
-   * build runs them.
-   */
-  static final List<String> WITHOUT_STATIC_CHECKS =
-      List.of("-Derrorprone.main=-proc:none", "-Dspotless.check.skip");
-
   private final Path home;
   private final List<String> commonArguments;
   private final Map<String, String> environment = new LinkedHashMap<>();

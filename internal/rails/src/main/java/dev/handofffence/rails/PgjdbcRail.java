@@ -43,7 +43,6 @@ record PgjdbcRail(Versions versions) implements Rail {
   private void test(RailRun run, String driver) throws IOException {
     Path source = run.copySource("tested");
     List<String> arguments = new ArrayList<>(arguments(run, driver));
-    arguments.addAll(MavenLauncher.WITHOUT_STATIC_CHECKS);
     arguments.addAll(Image.of(versions).selectIfPossible(run));
     try {
       run.maven("test with the oldest pgjdbc", source, arguments);

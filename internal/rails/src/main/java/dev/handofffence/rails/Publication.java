@@ -86,7 +86,6 @@ record Publication(Path source, Repository repository) {
                 "-pl",
                 ":" + String.join(",:", modules),
                 "-am"));
-    arguments.addAll(MavenLauncher.WITHOUT_STATIC_CHECKS);
     arguments.addAll(extraArguments);
     run.maven("publish " + sourceFolder, source, arguments);
     run.addArtifacts(repository.artifacts());

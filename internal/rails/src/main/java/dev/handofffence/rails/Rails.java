@@ -69,11 +69,7 @@ final class Rails {
 
   private static List<String> preparePooledRun() {
     Conditions.requireProgram("pgbouncer", "--version");
-    List<String> arguments = new ArrayList<>(MavenLauncher.WITHOUT_STATIC_CHECKS);
-    arguments.add("-Dfence.test.pooler=pgbouncer");
-    arguments.add("-Dtest=" + POOLED_TESTS);
-    arguments.add("-Dsurefire.failIfNoSpecifiedTests=false");
-    return arguments;
+    return List.of("-Dfence.test.pooler=pgbouncer", "-Dtest=" + POOLED_TESTS, "-Dsurefire.failIfNoSpecifiedTests=false");
   }
 
   private static List<String> preparePatroniRun() {
