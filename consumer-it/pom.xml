@@ -90,6 +90,7 @@
       <plugin>
         <groupId>org.jooq</groupId>
         <artifactId>jooq-codegen-maven</artifactId>
+        <version>${jooq.codegen.version}</version>
         <dependencies>
           <dependency>
             <groupId>dev.handofffence</groupId>
@@ -102,6 +103,9 @@
             <id>types-from-migrations</id>
             <!-- One phase later than usual: at generate-sources Maven cannot resolve modules of the same build. -->
             <phase>process-sources</phase>
+            <goals>
+              <goal>generate</goal>
+            </goals>
           </execution>
         </executions>
         <configuration>

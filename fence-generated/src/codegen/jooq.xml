@@ -3,7 +3,7 @@
   <logging>WARN</logging>
   <onUnused>FAIL</onUnused>
   <generator>
-    <!-- Name and code of the generator are added by the build. -->
+    <name>dev.handofffence.codegen.MigratedSchemaGenerator</name>
     <database>
       <name>org.jooq.meta.postgres.PostgresDatabase</name>
       <properties>
