@@ -19,6 +19,8 @@
     <flatten.mode>ossrh</flatten.mode>
     <jacoco.version>0.8.15</jacoco.version>
     <jackson3.oldest.version>3.0.2</jackson3.oldest.version>
+    <!-- Flyway has no stable module name, so it stays on the class path. DefaultWorkStore adds the same access at run time. -->
+    <read.flyway>--add-reads=dev.handofffence=ALL-UNNAMED</read.flyway>
   </properties>
 
   <dependencies>
@@ -156,6 +158,14 @@
         <artifactId>maven-compiler-plugin</artifactId>
         <executions>
           <execution>
+            <id>default-compile</id>
+            <configuration>
+              <compilerArgs combine.children="append">
+                <arg>${read.flyway}</arg>
+              </compilerArgs>
+            </configuration>
+          </execution>
+          <execution>
             <id>default-testCompile</id>
             <configuration>
               <useModulePath>false</useModulePath>
@@ -173,6 +183,17 @@
         </configuration>
       </plugin>
     </plugins>
+    <pluginManagement>
+      <plugins>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-javadoc-plugin</artifactId>
+          <configuration>
+            <additionalOptions>${read.flyway}</additionalOptions>
+          </configuration>
+        </plugin>
+      </plugins>
+    </pluginManagement>
   </build>
 
   <profiles>

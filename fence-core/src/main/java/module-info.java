@@ -11,7 +11,6 @@ module dev.handofffence {
   requires static com.fasterxml.jackson.databind; // Jackson 2 or 3, only for JSON
   requires static tools.jackson.databind;
   requires static com.google.crypto.tink; // only for TinkEncryption
-  requires static flyway.core; // only to deploy the schema
   requires static jakarta.xml.bind; // annotations on jOOQ's classes, needed by javadoc
   requires static transitive org.jspecify; // @Nullable appears in public signatures
 

@@ -50,8 +50,10 @@ public final class DefaultWorkStore implements WorkStore {
    */
   private void migrate(MigrationHistorySql history) {
     try {
+      // Flyway's jar declares no module name, so the module descriptor cannot safely require it.
+      getClass().getModule().addReads(Class.forName("org.flywaydb.core.Flyway").getModule());
       Migration.run(dataSource, history);
-    } catch (NoClassDefFoundError e) {
+    } catch (ClassNotFoundException | NoClassDefFoundError e) {
       throw new IllegalStateException(
           "deploy() needs Flyway: add org.flywaydb:flyway-database-postgresql to the application",
           e);
