@@ -2,8 +2,6 @@ package dev.handofffence;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.testing.Seed;
-import org.junit.jupiter.api.extension.ExtendWith;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
@@ -16,6 +14,7 @@ import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkerAdmin;
 import dev.handofffence.store.RetentionPolicy;
 import dev.handofffence.store.WorkStore;
+import dev.handofffence.testing.Seed;
 import dev.handofffence.worker.Worker;
 import java.lang.reflect.Method;
 import java.sql.Connection;
@@ -40,6 +39,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Calls the public API by reflection with null, boundary and random values in each parameter. The

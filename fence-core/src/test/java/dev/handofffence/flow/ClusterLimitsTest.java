@@ -7,8 +7,6 @@ import static dev.handofffence.flow.FlowFixture.until;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.withinPercentage;
 
-import dev.handofffence.testing.Seed;
-import org.junit.jupiter.api.extension.ExtendWith;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.Limit;
 import dev.handofffence.Provider;
@@ -20,6 +18,7 @@ import dev.handofffence.fixture.ChildJvm;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.WorkRows;
 import dev.handofffence.operator.FlowTarget;
+import dev.handofffence.testing.Seed;
 import dev.handofffence.testing.history.HistoryChecker;
 import dev.handofffence.worker.Worker;
 import java.sql.SQLException;
@@ -38,6 +37,7 @@ import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**

@@ -7,8 +7,6 @@ import static dev.handofffence.testing.WirePoint.before;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.handofffence.testing.Seed;
-import org.junit.jupiter.api.extension.ExtendWith;
 import dev.handofffence.CancellationSource;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.HandoffResult;
@@ -17,6 +15,7 @@ import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.RunningJob;
 import dev.handofffence.fixture.RunningJob.Row;
+import dev.handofffence.testing.Seed;
 import dev.handofffence.testing.WireFault;
 import dev.handofffence.testing.WireProxy;
 import java.lang.reflect.Proxy;
@@ -31,6 +30,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 

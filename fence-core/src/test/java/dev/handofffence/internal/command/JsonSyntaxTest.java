@@ -2,9 +2,8 @@ package dev.handofffence.internal.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.testing.Seed;
-import org.junit.jupiter.api.extension.ExtendWith;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.testing.Seed;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -12,6 +11,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Compares {@link JsonSyntax} with PostgreSQL's parser. */
 @ExtendWith(Seed.class)

@@ -2,8 +2,6 @@ package dev.handofffence.internal.enqueue;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.testing.Seed;
-import org.junit.jupiter.api.extension.ExtendWith;
 import dev.handofffence.PayloadCodec;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
@@ -12,6 +10,7 @@ import dev.handofffence.WorkRequest;
 import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.store.Fingerprint;
 import dev.handofffence.internal.store.ProviderKey;
+import dev.handofffence.testing.Seed;
 import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -24,6 +23,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Tests the hashes that the library stores: fingerprints, provider keys and contract keys. A

@@ -13,10 +13,9 @@ import static dev.handofffence.internal.model.Action.SUCCEED;
 import static dev.handofffence.internal.model.Action.SUCCEED_LATE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.testing.Seed;
-import org.junit.jupiter.api.extension.ExtendWith;
 import dev.handofffence.internal.model.Contract.Safety;
 import dev.handofffence.internal.model.Library.Job;
+import dev.handofffence.testing.Seed;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -26,6 +25,7 @@ import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 

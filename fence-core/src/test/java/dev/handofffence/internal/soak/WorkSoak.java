@@ -4,21 +4,20 @@ import static java.util.stream.Collectors.counting;
 import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.testing.Seed;
-import org.junit.jupiter.api.extension.ExtendWith;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.testing.PostgresServer;
+import dev.handofffence.testing.Seed;
 import dev.handofffence.testing.history.HistoryChecker;
 import dev.handofffence.testing.history.Violation;
 import java.time.Duration;
 import java.time.LocalTime;
 import java.time.ZoneId;
 import java.util.List;
-import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * A soak test that runs jobs while it injects faults, and then runs the history checker. The faults

@@ -70,7 +70,8 @@ final class Alerts {
                 exp_samples: []
         """
             .formatted(
-                Path.of("../../modules/fence-telemetry/monitoring/prometheus-alerts.yml").toAbsolutePath(),
+                Path.of("../../modules/fence-telemetry/monitoring/prometheus-alerts.yml")
+                    .toAbsolutePath(),
                 SCRAPE_SECONDS,
                 series,
                 scrapes.size() * SCRAPE_SECONDS + 800);

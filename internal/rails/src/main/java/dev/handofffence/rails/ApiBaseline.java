@@ -3,7 +3,6 @@ package dev.handofffence.rails;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -59,15 +58,14 @@ record ApiBaseline(RailRun run, Publication publication) {
   }
 
   private List<String> arguments(String version) {
-    return 
-            List.of(
-                "verify",
-                "-Dapi.baseline=" + publication.repository().version(),
-                "-Drevision=" + version,
-                "-Dmaven.test.skip",
-                "-Dmaven.repo.local=" + publication.repository().folder(),
-                "-pl",
-                "fence-core",
-                "-am");
+    return List.of(
+        "verify",
+        "-Dapi.baseline=" + publication.repository().version(),
+        "-Drevision=" + version,
+        "-Dmaven.test.skip",
+        "-Dmaven.repo.local=" + publication.repository().folder(),
+        "-pl",
+        "fence-core",
+        "-am");
   }
 }

@@ -2,7 +2,6 @@ package dev.handofffence.rails;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 
 /**

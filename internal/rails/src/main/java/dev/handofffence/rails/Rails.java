@@ -69,7 +69,10 @@ final class Rails {
 
   private static List<String> preparePooledRun() {
     Conditions.requireProgram("pgbouncer", "--version");
-    return List.of("-Dfence.test.pooler=pgbouncer", "-Dtest=" + POOLED_TESTS, "-Dsurefire.failIfNoSpecifiedTests=false");
+    return List.of(
+        "-Dfence.test.pooler=pgbouncer",
+        "-Dtest=" + POOLED_TESTS,
+        "-Dsurefire.failIfNoSpecifiedTests=false");
   }
 
   private static List<String> preparePatroniRun() {

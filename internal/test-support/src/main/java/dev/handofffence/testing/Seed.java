@@ -21,7 +21,8 @@ public final class Seed implements AfterEachCallback {
     try {
       return Long.parseLong(text);
     } catch (NumberFormatException e) {
-      throw new IllegalArgumentException(VARIABLE + " must be an integer, but is '" + text + "'", e);
+      throw new IllegalArgumentException(
+          VARIABLE + " must be an integer, but is '" + text + "'", e);
     }
   }
 

@@ -1,11 +1,10 @@
 package dev.handofffence.test.soak;
 
 import dev.handofffence.testing.Seed;
-import org.junit.jupiter.api.extension.ExtendWith;
-import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Charges orders with all features and faults at once, and compares the library's answers with the

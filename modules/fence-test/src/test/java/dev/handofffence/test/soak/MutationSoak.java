@@ -16,8 +16,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Verifies that the soak test ({@link LedgerSoak}) can find bugs. Each {@link Mutation} adds a
- * deliberate bug to the library, and one of several {@linkplain Round rounds} must detect it. To run
- * only some mutations, set {@code -Dsoak.mutation} to a regular expression that matches their
+ * deliberate bug to the library, and one of several {@linkplain Round rounds} must detect it. To
+ * run only some mutations, set {@code -Dsoak.mutation} to a regular expression that matches their
  * names.
  */
 @Timeout(value = 3, unit = TimeUnit.HOURS)

@@ -3,10 +3,10 @@ package dev.handofffence.test.soak;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.testing.Seed;
-import org.junit.jupiter.api.extension.ExtendWith;
 import java.io.IOException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
