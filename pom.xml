@@ -391,6 +391,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-resources-plugin</artifactId>
         <executions>
+          <!-- Also in modules that have only tests, where Maven would otherwise warn about an empty jar. -->
           <execution>
             <id>copy-license</id>
             <phase>generate-resources</phase>
@@ -398,7 +399,6 @@
               <goal>copy-resources</goal>
             </goals>
             <configuration>
-              <skip>${maven.deploy.skip}</skip>
               <resources>
                 <resource>
                   <directory>${maven.multiModuleProjectDirectory}</directory>
