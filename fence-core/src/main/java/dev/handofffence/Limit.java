@@ -82,7 +82,7 @@ public final class Limit {
           name
               + " must be positive, but was "
               + value
-              + "; use Limit.none() for no limit, or WorkOperator.pause() to stop jobs");
+              + "; use Limit.none() for no limit, or WorkOperator.flow().pause() to stop jobs");
     }
     return Arguments.between(name, value, 1, max);
   }
