@@ -5,11 +5,7 @@ import static dev.handofffence.generated.Tables.OPERATOR_COMMAND;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_EVENT;
-import static dev.handofffence.generated.Tables.WORK_STATE;
-import static dev.handofffence.internal.query.OperatorSql.BATCH_SCOPES;
-import static dev.handofffence.internal.query.OperatorSql.BATCH_SCOPE_KEY;
 import static dev.handofffence.internal.query.OperatorSql.NO_WORK;
-import static dev.handofffence.internal.query.OperatorSql.ROW_COUNT;
 import static dev.handofffence.internal.query.OperatorSql.SCOPE_ID;
 import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
 import static dev.handofffence.internal.sql.Columns.column;
@@ -21,7 +17,6 @@ import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.nullif;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
-import static org.jooq.impl.DSL.selectOne;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
@@ -68,7 +63,6 @@ public final class CommandSql {
   public static final Param<String> ACTOR = param("actor", SQLDataType.VARCHAR);
   public static final Param<String> REASON = param("reason", SQLDataType.VARCHAR);
   static final Param<String> ARGUMENTS = param("arguments", SQLDataType.CLOB);
-  static final Param<String> COMMAND_ID = param("command_id", SQLDataType.VARCHAR);
   static final Param<byte[]> FINGERPRINT = param("fingerprint", SQLDataType.BLOB);
 
   /**
@@ -106,10 +100,6 @@ public final class CommandSql {
   public static final Statement REQUIRE_DURABLE_COMMIT =
       Statement.of(select(StoreSql.durableCommit()));
 
-  /** Records a pending failover, which advances the revision of every job. */
-  static final Script CHECK_SERVER =
-      Script.of(REQUIRE_DURABLE_COMMIT, Statement.of(select(ServerSql.CHECK)));
-
   /** Prevents the scope from being disabled concurrently. */
   public static final Script LOCK_SCOPE =
       Script.of(Statement.of(select(SessionSettings.lockShared(SCOPE_KEY))));
@@ -129,25 +119,8 @@ public final class CommandSql {
    */
   static final Script READ = Script.of(StoreSql.READ, PREVIOUS_COMMANDS, SCOPE_STATE);
 
-  /** The contract, status and code of a job, for a preview. */
-  static final Field<String> LABEL =
-      SessionSettings.function(
-              "concat_ws",
-              SQLDataType.CLOB,
-              inline(" "),
-              WORK_STATE.CONTRACT_NAME,
-              WORK_STATE.STATUS,
-              WORK_STATE.CODE)
-          .as("label");
-
-  /** Reads the ID and {@link #LABEL} of each target. */
-  static final Statement LABELS = labels();
-
   /** Inserts the command's audit records, one per target. */
   static final Script RECORD = Script.of(insertCommands());
-
-  /** Counts the jobs that a command has changed in a batch of scopes. */
-  static final Statement COUNT_CHANGED = countChanged();
 
   private static final Statement PROVIDER_KEY =
       Statement.ofRows(select(WORK.PROVIDER_KEY).from(WORK).where(OperatorSql.isBoundJob(WORK)));
@@ -164,7 +137,7 @@ public final class CommandSql {
         .get(WORK.PROVIDER_KEY);
   }
 
-  /** Returns a query for {@link JobPages} that selects the matching jobs of a table. */
+  /** Returns a query that selects one page of the IDs of a table's matching jobs. */
   public static Statement jobPage(Table<?> table, Condition condition) {
     Field<UUID> id = sameColumn(table, WORK.WORK_ID);
     return Statement.ofRows(
@@ -175,16 +148,6 @@ public final class CommandSql {
             .and(condition)
             .orderBy(id)
             .limit(OperatorSql.ROW_LIMIT));
-  }
-
-  private static Statement labels() {
-    Table<?> job =
-        select(WORK_STATE.WORK_ID, LABEL)
-            .from(WORK_STATE)
-            .where(OperatorSql.isJob(WORK_STATE, SCOPE_KEY, WORK_IDS.field()))
-            .limit(inline(1))
-            .asTable("job");
-    return Statement.ofRows(select(job.fields()).from(TARGETS.table(), lateral(job)));
   }
 
   /** Whether {@link #READ} found the scope, and not another one with the same key. */
@@ -253,25 +216,6 @@ public final class CommandSql {
             .set(OPERATOR_COMMAND.AFFECTED, AFFECTED)
             .set(OPERATOR_COMMAND.ARGUMENTS, ARGUMENTS)
             .build(insertInto(OPERATOR_COMMAND), select -> select.from(TARGETS.table())));
-  }
-
-  /**
-   * Counts the audit records of a command. Their IDs have the form {@code commandId:targetId}, so
-   * they share the prefix {@code commandId:}. The query matches the prefix with a range condition,
-   * which can use the index. The range ends at {@code commandId;}, because the semicolon follows
-   * the colon in ASCII.
-   */
-  private static Statement countChanged() {
-    Table<?> commands =
-        selectOne()
-            .from(OPERATOR_COMMAND)
-            .where(OPERATOR_COMMAND.SCOPE_KEY.eq(BATCH_SCOPE_KEY))
-            .and(OPERATOR_COMMAND.COMMAND_ID.gt(COMMAND_ID.concat(inline(":"))))
-            .and(OPERATOR_COMMAND.COMMAND_ID.lt(COMMAND_ID.concat(inline(";"))))
-            .and(OPERATOR_COMMAND.FINGERPRINT.eq(FINGERPRINT))
-            .offset(inline(0)) // forces one range scan per scope
-            .asTable("command");
-    return Statement.ofRows(select(ROW_COUNT).from(BATCH_SCOPES, lateral(commands)));
   }
 
   private static Statement previousCommands() {

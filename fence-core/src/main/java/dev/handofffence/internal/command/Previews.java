@@ -32,8 +32,8 @@ public final class Previews {
     Binds binds =
         command.bindJobs(scope, found.keySet().stream().map(WorkRevision::workId).toList());
     Map<UUID, String> labels = new HashMap<>();
-    for (Row row : context.query(OperatorSql.USE_SCOPE, CommandSql.LABELS, binds)) {
-      labels.put(row.get(WORK_STATE.WORK_ID), row.get(CommandSql.LABEL));
+    for (Row row : context.query(OperatorSql.USE_SCOPE, BulkCommandSql.LABELS, binds)) {
+      labels.put(row.get(WORK_STATE.WORK_ID), row.get(BulkCommandSql.LABEL));
     }
     found.forEach(
         (job, consequence) -> {

@@ -1,4 +1,4 @@
-package dev.handofffence.internal.admin;
+package dev.handofffence.internal.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,7 +10,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Tests the detection of connections that have excessive privileges. */
-class RoleInspectionTest {
+class SessionRoleTest {
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
 
   @Test
@@ -18,8 +18,8 @@ class RoleInspectionTest {
     try (Connection acting =
             PostgresServer.actingAs(DurableDatabase.RUNTIME, database.superuser()).getConnection();
         Connection runtime = database.runtime().getConnection()) {
-      assertThat(RoleInspection.privilegedAttributes(acting)).contains("SUPERUSER");
-      assertThat(RoleInspection.privilegedAttributes(runtime)).isEmpty();
+      assertThat(SessionRoleSql.bypassAttributes(acting)).contains("SUPERUSER");
+      assertThat(SessionRoleSql.bypassAttributes(runtime)).isEmpty();
     }
   }
 }
