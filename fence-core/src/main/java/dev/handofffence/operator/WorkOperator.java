@@ -4,7 +4,7 @@ import dev.handofffence.Encryption;
 import dev.handofffence.Evidence;
 import dev.handofffence.FenceException;
 import dev.handofffence.ProviderSafety;
-import dev.handofffence.internal.facade.StoreOperator;
+import dev.handofffence.internal.operations.StoreOperator;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

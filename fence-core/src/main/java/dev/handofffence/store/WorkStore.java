@@ -2,7 +2,7 @@ package dev.handofffence.store;
 
 import dev.handofffence.Encryption;
 import dev.handofffence.FenceException;
-import dev.handofffence.internal.admin.DefaultWorkStore;
+import dev.handofffence.internal.operations.admin.DefaultWorkStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -8,7 +8,7 @@ import dev.handofffence.WorkState;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Ledger;
 import dev.handofffence.fixture.Provider;
-import dev.handofffence.internal.command.ScopeDisabler;
+import dev.handofffence.internal.operations.command.ScopeDisabler;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;

@@ -12,7 +12,7 @@ import dev.handofffence.fixture.DatabaseClock;
 import dev.handofffence.fixture.PageReads;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkRows;
-import dev.handofffence.internal.admin.IntegritySql;
+import dev.handofffence.internal.store.IntegritySql;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.WorkCount;

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 class SqlSnapshotTest {
 
   private static final Path SOURCES = Path.of("src/main/java");
+  private static final Path INTERNAL = SOURCES.resolve("dev/handofffence/internal");
   private static final Path SNAPSHOTS = Path.of("src/test/sql");
   private static final String HINT =
       "run SqlSnapshotTest with -Dfence.docs.write=true and review the diff";
@@ -74,7 +75,7 @@ class SqlSnapshotTest {
       constants.forEach((name, value) -> names.putIfAbsent(value, name));
       classes.put(
           SNAPSHOTS
-              .resolve(source.getName(source.getNameCount() - 2))
+              .resolve(INTERNAL.relativize(source.getParent()))
               .resolve(type.getSimpleName() + ".sql"),
           constants);
     }

@@ -26,7 +26,7 @@ enum Mutation {
       "earliestSend = failover.lostAfter();",
       "earliestSend = failover.lostAfter().plus(Duration.between(enqueuedAt, row.dueAt));"),
   BULK_COMMAND_IGNORES_PREVIEWED_REVISION(
-      "command/BulkCommand", "OptionalLong.of(work.revision())", "OptionalLong.empty()"),
+      "operations/command/BulkCommand", "OptionalLong.of(work.revision())", "OptionalLong.empty()"),
   BULK_RETRY_SKIPS_NOTHING(
       "lifecycle/Preconditions", "&& !filter.includes", "&& false && !filter.includes"),
   RANDOM_PROVIDER_KEY("store/ProviderKey", "storeId.toString()", "UUID.randomUUID().toString()"),

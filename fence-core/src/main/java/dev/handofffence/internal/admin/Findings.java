@@ -1,7 +1,0 @@
-package dev.handofffence.internal.admin;
-
-/** Receives the problems that an inspection of the store finds. */
-@FunctionalInterface
-interface Findings {
-  void add(String message, String fix);
-}

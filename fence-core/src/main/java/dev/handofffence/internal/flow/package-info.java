@@ -1,5 +1,0 @@
-/** The operator's view of pauses and provider limits. Claims enforce them. */
-@NullMarked
-package dev.handofffence.internal.flow;
-
-import org.jspecify.annotations.NullMarked;

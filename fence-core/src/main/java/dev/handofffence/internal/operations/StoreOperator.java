@@ -1,0 +1,356 @@
+package dev.handofffence.internal.operations;
+
+import static dev.handofffence.generated.Tables.COUNT_FAILING_CALLS;
+import static dev.handofffence.generated.Tables.COUNT_JOBS;
+import static dev.handofffence.internal.store.OperatorSql.WORK_ID;
+
+import dev.handofffence.Encryption;
+import dev.handofffence.Evidence;
+import dev.handofffence.internal.command.Command;
+import dev.handofffence.internal.command.CommandSpec;
+import dev.handofffence.internal.command.CommandSql;
+import dev.handofffence.internal.command.EncodedResult;
+import dev.handofffence.internal.command.Report;
+import dev.handofffence.internal.lifecycle.Fact;
+import dev.handofffence.internal.operations.command.BulkCommand;
+import dev.handofffence.internal.operations.command.ConflictSql;
+import dev.handofffence.internal.operations.command.FailingCalls;
+import dev.handofffence.internal.operations.command.ScopeDisabler;
+import dev.handofffence.internal.operations.command.ScopeMover;
+import dev.handofffence.internal.operations.command.StoreWorkers;
+import dev.handofffence.internal.operations.failover.StoreFailovers;
+import dev.handofffence.internal.operations.flow.StoreFlow;
+import dev.handofffence.internal.operations.query.CountSql;
+import dev.handofffence.internal.operations.query.DescriptionSql;
+import dev.handofffence.internal.operations.query.HistoryExport;
+import dev.handofffence.internal.operations.query.Listing;
+import dev.handofffence.internal.operations.query.OperatorContext;
+import dev.handofffence.internal.operations.query.SearchSql.Candidates;
+import dev.handofffence.internal.operations.query.StatisticsSql;
+import dev.handofffence.internal.operations.query.StoredContent;
+import dev.handofffence.internal.operations.query.WorkDetailsSql;
+import dev.handofffence.internal.operations.query.WorkViewSql;
+import dev.handofffence.internal.operations.schedule.StoreSchedules;
+import dev.handofffence.internal.operations.settlement.StoreSettlements;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Enums;
+import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.store.Identifiers;
+import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.StoreCipher;
+import dev.handofffence.internal.validation.Arguments;
+import dev.handofffence.operator.AuditEntry;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.FailingCall;
+import dev.handofffence.operator.FailoverAdmin;
+import dev.handofffence.operator.FlowAdmin;
+import dev.handofffence.operator.ScheduleAdmin;
+import dev.handofffence.operator.ScopeView;
+import dev.handofffence.operator.SearchResult;
+import dev.handofffence.operator.SettlementAdmin;
+import dev.handofffence.operator.WorkConflict;
+import dev.handofffence.operator.WorkContent;
+import dev.handofffence.operator.WorkCount;
+import dev.handofffence.operator.WorkDetails;
+import dev.handofffence.operator.WorkError;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkStatistics;
+import dev.handofffence.operator.WorkView;
+import dev.handofffence.operator.WorkerAdmin;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/** Implements {@link WorkOperator}. Each call uses the epoch that is active at that time. */
+public final class StoreOperator implements WorkOperator {
+
+  private static final Duration SCOPE_LOCK_TIMEOUT = Duration.ofMinutes(1);
+
+  private final OperatorContext context;
+
+  public StoreOperator(DataSource dataSource) {
+    this(Objects.requireNonNull(dataSource, "dataSource"), false, progress -> {}, null);
+  }
+
+  private StoreOperator(
+      DataSource dataSource,
+      boolean dryRun,
+      Consumer<CommandResult> listener,
+      @Nullable Encryption keys) {
+    this.context = new OperatorContext(dataSource, dryRun, listener, keys);
+  }
+
+  @Override
+  public WorkOperator dryRun() {
+    return new StoreOperator(context.dataSource(), true, context.listener(), context.keys());
+  }
+
+  @Override
+  public WorkOperator encryption(Encryption keys) {
+    return new StoreOperator(
+        context.dataSource(),
+        context.dryRun(),
+        context.listener(),
+        Objects.requireNonNull(keys, "keys"));
+  }
+
+  @Override
+  public WorkOperator onProgress(Consumer<CommandResult> listener) {
+    return new StoreOperator(context.dataSource(), context.dryRun(), listener, context.keys());
+  }
+
+  @Override
+  public WorkStatistics statistics(WorkStatistics.Period period) {
+    return readStatistics(period, StatisticsSql.ALL_CONTRACTS);
+  }
+
+  @Override
+  public WorkStatistics statistics(WorkStatistics.Period period, String contract) {
+    return readStatistics(period, Identifiers.check("contract", contract));
+  }
+
+  private WorkStatistics readStatistics(WorkStatistics.Period period, String contract) {
+    Binds binds = StatisticsSql.binds(Objects.requireNonNull(period, "period"), contract);
+    context.verifyStore();
+    return StatisticsSql.read(context.query(StatisticsSql.READ, binds), period, contract);
+  }
+
+  @Override
+  public List<WorkCount> counts() {
+    return CountSql.jobs(context.queryStore(CountSql.COUNTS).stream(), COUNT_JOBS);
+  }
+
+  @Override
+  public List<WorkView> list(WorkFilter filter, int limit) {
+    return Listing.of(context, filter, Candidates.ALL, limit).all();
+  }
+
+  @Override
+  public SearchResult search(WorkFilter filter, int limit, @Nullable UUID before) {
+    return Listing.of(context, filter, Candidates.ALL, limit).next(before);
+  }
+
+  @Override
+  public List<WorkView> listInOrder(String scope, String orderingKey, int limit) {
+    Binds binds =
+        OperatorSql.binds(Identifiers.check("scope", scope))
+            .set(WorkDetailsSql.ORDERING_KEY, Identifiers.key("orderingKey", orderingKey))
+            .set(
+                OperatorSql.ROW_LIMIT,
+                Arguments.between("limit", limit, 1, OperatorContext.MAX_ROWS));
+    context.requireNotMoved(scope);
+    return WorkViewSql.views(
+        context, context.query(OperatorSql.USE_SCOPE, WorkDetailsSql.IN_ORDER, binds));
+  }
+
+  @Override
+  public WorkDetails details(WorkView work) {
+    context.requireNotMoved(work.scope());
+    return WorkDetailsSql.details(context, work);
+  }
+
+  @Override
+  public Optional<WorkContent> content(WorkView work) {
+    context.requireNotMoved(work.scope());
+    return context
+        .query(OperatorSql.USE_SCOPE, WorkDetailsSql.CONTENT, OperatorSql.binds(work))
+        .optional()
+        .flatMap(row -> StoredContent.of(context, work, row));
+  }
+
+  @Override
+  public Map<UUID, String> descriptions(List<WorkView> jobs) {
+    return DescriptionSql.descriptions(context, jobs);
+  }
+
+  @Override
+  public List<WorkError> errors(WorkView work) {
+    context.requireNotMoved(work.scope());
+    Rows errors =
+        context.query(OperatorSql.USE_SCOPE, WorkDetailsSql.ERRORS, OperatorSql.binds(work));
+    StoreCipher cipher = context.cipher();
+    return errors.map(row -> WorkDetailsSql.error(row, cipher));
+  }
+
+  @Override
+  public List<FailingCall.Count> failingCallCounts() {
+    return CountSql.calls(context.queryStore(CountSql.FAILING_CALLS).stream(), COUNT_FAILING_CALLS);
+  }
+
+  @Override
+  public List<FailingCall> failingCalls(WorkFilter filter, int limit) {
+    return new FailingCalls(context).list(filter, limit);
+  }
+
+  @Override
+  public CommandResult retryCalls(WorkFilter filter, AuditInfo audit) {
+    return new BulkCommand(context, audit).retryCalls(filter);
+  }
+
+  @Override
+  public List<WorkConflict> conflicts() {
+    context.verifyStore();
+    Rows conflicts = context.query(ConflictSql.USE_SCOPES, ConflictSql.LIST, new Binds());
+    StoreCipher cipher = context.cipher();
+    List<WorkView> jobs = WorkViewSql.views(context, conflicts);
+    return IntStream.range(0, jobs.size())
+        .mapToObj(i -> ConflictSql.read(jobs.get(i), conflicts.get(i), cipher))
+        .toList();
+  }
+
+  @Override
+  public boolean acknowledge(WorkConflict conflict, AuditInfo audit) {
+    UUID id = conflict.work().workId();
+    context.requireNotMoved(conflict.work().scope());
+    if (context.dryRun()) {
+      return conflicts().stream()
+          .anyMatch(
+              open ->
+                  open.work().workId().equals(id)
+                      && open.number() == conflict.number()
+                      && open.kind() == conflict.kind());
+    }
+    Command command =
+        context.command("acknowledge", audit)
+            .withArguments("conflict=" + Enums.text(conflict.kind()));
+    Binds binds = command.bindJobs(conflict.work().scope(), List.of(id));
+    binds
+        .set(WORK_ID, id)
+        .set(ConflictSql.ENTRY, conflict.number())
+        .set(ConflictSql.CONFLICT_KIND, Enums.text(conflict.kind()));
+    Script change = CommandSql.BEGIN.then(Script.of(ConflictSql.ACKNOWLEDGE));
+    return !command
+        .execute(context.dataSource(), conflict.work().scope(), id, change, binds)
+        .of(ConflictSql.ACKNOWLEDGE)
+        .isEmpty();
+  }
+
+  @Override
+  public CommandResult retry(WorkFilter filter, AuditInfo audit) {
+    return new BulkCommand(context, audit).changeJobs(CommandSpec.retry(filter), Candidates.NOT_SUCCEEDED);
+  }
+
+  @Override
+  public CommandResult reschedule(WorkFilter filter, Instant runAt, AuditInfo audit) {
+    Instant startTime = Arguments.startTime("runAt", runAt);
+    return new BulkCommand(context, audit).changeJobs(CommandSpec.reschedule(filter, startTime), Candidates.UNFINISHED);
+  }
+
+  @Override
+  public CommandResult cancel(WorkFilter filter, AuditInfo audit) {
+    return new BulkCommand(context, audit).changeJobs(CommandSpec.cancel(filter), Candidates.NOT_SUCCEEDED);
+  }
+
+  @Override
+  public CommandResult resolve(WorkFilter filter, Evidence<?> evidence, AuditInfo audit) {
+    EncodedResult result = resultOf(evidence);
+    return new BulkCommand(context, audit)
+        .changeJobs(CommandSpec.resolve(filter, finding(evidence, result), result), Candidates.SUSPENDED);
+  }
+
+  @Override
+  public CommandResult correct(WorkFilter filter, Evidence<?> evidence, AuditInfo audit) {
+    if (!filter.namesJobs()) {
+      throw Arguments.invalid("a correction must name its job; use WorkFilter.byId or byKey");
+    }
+    EncodedResult result = resultOf(evidence);
+    return new BulkCommand(context, audit)
+        .changeJobs(CommandSpec.correct(filter, finding(evidence, result), result), Candidates.ALL);
+  }
+
+  private static Fact finding(Evidence<?> evidence, @Nullable EncodedResult result) {
+    return Report.fact(Fact.Source.OPERATOR, evidence.reference().orElse(null), evidence, result);
+  }
+
+  /**
+   * Validates an operator's evidence, and returns its result. It is encrypted once its job is
+   * known.
+   */
+  private @Nullable EncodedResult resultOf(Evidence<?> evidence) {
+    if (evidence.isUnknown() || evidence.isNotFound()) {
+      throw Arguments.invalid(
+          "evidence must be applied(), notApplied() or rejected(), but was "
+              + (evidence.isUnknown() ? "unknown()" : "notFound()"));
+    }
+    EncodedResult result = EncodedResult.of(evidence);
+    return result == null
+        ? null
+        : EncodedResult.withSealedDigest(result, context.verifyStore().cipher());
+  }
+
+  @Override
+  public void exportHistory(Instant from, Instant to, Consumer<AuditEntry> consumer) {
+    new HistoryExport(context, from, to, consumer).exportStore();
+  }
+
+  @Override
+  public void exportHistory(String scope, Instant from, Instant to, Consumer<AuditEntry> consumer) {
+    new HistoryExport(context, from, to, consumer).exportScope(Identifiers.check("scope", scope));
+  }
+
+  @Override
+  public List<ScopeView> scopes() {
+    context.verifyStore();
+    return context.allScopes();
+  }
+
+  @Override
+  public boolean hasSeveralScopes() {
+    return context.scopesAfter("", 2).size() > 1;
+  }
+
+  @Override
+  public long disableScope(String scope, AuditInfo audit) {
+    ScopeDisabler disabler = new ScopeDisabler(context.verifyStore(), context.dataSource());
+    Identifiers.check("scope id", scope);
+    return context.dryRun()
+        ? disabler.dryRun(scope, context.withDefaults(audit))
+        : disabler.disable(scope, context.withDefaults(audit), SCOPE_LOCK_TIMEOUT);
+  }
+
+  @Override
+  public long markScopeMoved(String scope, AuditInfo audit) {
+    return new ScopeMover(context, true).run(scope, audit, SCOPE_LOCK_TIMEOUT);
+  }
+
+  @Override
+  public long unmarkScopeMoved(String scope, AuditInfo audit) {
+    return new ScopeMover(context, false).run(scope, audit, SCOPE_LOCK_TIMEOUT);
+  }
+
+  @Override
+  public FlowAdmin flow() {
+    return new StoreFlow(context);
+  }
+
+  @Override
+  public SettlementAdmin settlements() {
+    return new StoreSettlements(context);
+  }
+
+  @Override
+  public ScheduleAdmin schedules() {
+    return new StoreSchedules(context);
+  }
+
+  @Override
+  public FailoverAdmin failovers() {
+    return new StoreFailovers(context);
+  }
+
+  @Override
+  public WorkerAdmin workers() {
+    return new StoreWorkers(context);
+  }
+}

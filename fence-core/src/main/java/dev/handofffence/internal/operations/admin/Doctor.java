@@ -1,0 +1,347 @@
+package dev.handofffence.internal.operations.admin;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.generated.Tables;
+import dev.handofffence.internal.jdbc.AutocommitConnection;
+import dev.handofffence.internal.jdbc.ServiceRolesSql;
+import dev.handofffence.internal.jdbc.ServiceRolesSql.Role;
+import dev.handofffence.internal.operations.view.Views;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.store.IntegritySql;
+import dev.handofffence.store.WorkStore.Finding;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import javax.sql.DataSource;
+import org.postgresql.PGConnection;
+
+/**
+ * Finds problems with a store, its roles and its server. Each problem is reported as a {@link
+ * Finding} with a suggested fix.
+ */
+final class Doctor {
+
+  /**
+   * The number of connections that a worker needs to run one attempt: four for its background
+   * tasks, one for polling and one for the handoff.
+   */
+  private static final int MIN_WORKER_CONNECTIONS = 6;
+
+  /** The share of the server's connections that can be in use without causing a finding. */
+  private static final int MAX_CONNECTION_PERCENT = 90;
+
+  private static final String INTEGRITY_FIX =
+      "Revert the manual change. If this database is a copy, do not use it: copy it again as docs/high-availability.md describes.";
+  private static final String CITUS_FIX =
+      "Deploy again, or run SELECT durable.configure_citus() as the owner. See docs/citus.md.";
+
+  private final Connection connection;
+  private final boolean rolesExpected;
+  private final List<Finding> findings;
+
+  private Doctor(Connection connection, boolean rolesExpected, List<Finding> findings) {
+    this.connection = connection;
+    this.rolesExpected = rolesExpected;
+    this.findings = findings;
+  }
+
+  @FunctionalInterface
+  private interface Check {
+    void run() throws SQLException;
+  }
+
+  /**
+   * Implements {@code WorkStore.check}.
+   *
+   * @param rolesExpected whether the application has configured service roles
+   */
+  static List<Finding> check(Connection connection, boolean rolesExpected) throws SQLException {
+    List<Finding> findings = new ArrayList<>(SchemaInspection.of(connection).findings());
+    if (findings.isEmpty()) {
+      new Doctor(connection, rolesExpected, findings).checkGrants(ServiceRolesSql.find(connection));
+      findings.addAll(integrityFindings(connection));
+    }
+    return List.copyOf(findings);
+  }
+
+  /** Implements {@code WorkStore.diagnose}. An unsupported connection setting becomes a finding. */
+  static List<Finding> diagnose(
+      DataSource source, boolean rolesExpected, Duration maxTransactionAge) {
+    String operation = "Diagnosing the store";
+    List<Finding> findings = new ArrayList<>();
+    try {
+      AutocommitConnection.withAnyIsolation(
+          source,
+          operation,
+          c -> new Doctor(c, rolesExpected, findings).diagnoseServer(maxTransactionAge));
+      return OwnerConnection.with(
+          source, operation, c -> new Doctor(c, rolesExpected, findings).diagnoseStore());
+    } catch (FenceException e) {
+      if (e.problem() != Problem.TRANSACTION_REQUIRED) {
+        throw e;
+      }
+      String fix = "Remove this setting from the JDBC URL or the pool.";
+      findings.add(new Views.Finding(String.valueOf(e.getMessage()), fix));
+      return List.copyOf(findings);
+    }
+  }
+
+  private List<Finding> diagnoseServer(Duration maxTransactionAge) throws SQLException {
+    return run(
+        this::checkServer,
+        this::checkPooler,
+        this::checkSlots,
+        () -> checkTransactions(maxTransactionAge),
+        this::checkConnections);
+  }
+
+  private List<Finding> diagnoseStore() throws SQLException {
+    SchemaInspection schema = SchemaInspection.of(connection);
+    List<Finding> schemaFindings = schema.findings();
+    if (schema.problem().orElse(null) == Problem.SCHEMA_MISSING) {
+      return schemaFindings; // this may be the wrong server, so its settings would only distract
+    }
+    if (!schemaFindings.isEmpty()) {
+      findings.addAll(0, schemaFindings);
+      return List.copyOf(findings);
+    }
+    return run(
+        () -> findings.addAll(integrityFindings(connection)),
+        this::checkLockHolders,
+        this::checkRoles,
+        this::checkEpoch,
+        this::checkLostWorkers,
+        this::checkCopies,
+        this::checkDeclarations,
+        this::checkRetention,
+        () -> StoreEncryption.diagnose(connection, this::add),
+        () -> FailoverDetection.diagnose(connection, this::add),
+        this::checkConflicts);
+  }
+
+  /** Runs the checks for which the current role has privileges, and returns all findings so far. */
+  private List<Finding> run(Check... checks) throws SQLException {
+    for (Check check : checks) {
+      try {
+        check.run();
+      } catch (SQLException e) {
+        if (!OwnerConnection.isPermissionDenied(e)) {
+          throw e;
+        }
+      }
+    }
+    return List.copyOf(findings);
+  }
+
+  private void add(String message, String fix) {
+    findings.add(new Views.Finding(message, fix));
+  }
+
+  private void checkServer() throws SQLException {
+    for (String name :
+        CatalogSql.values(RoundTrip.query(connection, DoctorSql.UNSAFE_SERVER_SETTINGS))) {
+      switch (name) {
+        case "standby" ->
+            add(
+                "The server is a standby and cannot enqueue jobs.",
+                "Connect to the primary: targetServerType=primary in a URL with several servers.");
+        case "citus.recover_2pc_interval" ->
+            add(
+                "Citus does not recover prepared transactions: after a crash, their rows stay invisible or locked.",
+                "ALTER SYSTEM RESET citus.recover_2pc_interval; SELECT pg_reload_conf();");
+        case "autovacuum" ->
+            add(
+                "autovacuum is off: the queue's tables grow and become slow.",
+                "ALTER SYSTEM SET autovacuum = on; SELECT pg_reload_conf();");
+        default ->
+            add(
+                name + " is off: a crash can lose or corrupt committed data.",
+                "ALTER SYSTEM SET " + name + " = on; SELECT pg_reload_conf();");
+      }
+    }
+  }
+
+  /**
+   * Adds a finding if the driver uses server-side prepared statements through a connection pooler
+   * such as PgBouncer, which may not support them.
+   */
+  private void checkPooler() throws SQLException {
+    if (usesPooler(connection)
+        && connection.unwrap(PGConnection.class).getPrepareThreshold() != 0) {
+      add(
+          "The connection goes through a pooler, and the driver uses server-side prepared statements.",
+          "Set prepareThreshold=0 in the JDBC URL, or use PgBouncer 1.21 or newer with"
+              + " max_prepared_statements.");
+    }
+  }
+
+  /**
+   * Whether the connection goes through a pooler. If so, the process ID that the driver received on
+   * connecting differs from {@code pg_backend_pid()}.
+   */
+  static boolean usesPooler(Connection connection) throws SQLException {
+    long backendPid = RoundTrip.query(connection, DoctorSql.BACKEND).get(0).get(DoctorSql.PID);
+    return connection.unwrap(PGConnection.class).getBackendPID() != backendPid;
+  }
+
+  private void checkTransactions(Duration maxTransactionAge) throws SQLException {
+    Binds binds = new Binds().set(DoctorSql.MAX_AGE_SECONDS, maxTransactionAge.toSeconds());
+    for (Row row : RoundTrip.query(connection, DoctorSql.OLD_TRANSACTIONS, binds)) {
+      add(
+          "The transaction of %s has been open for %d s: it can block rotations, migrations and vacuum."
+              .formatted(row.get(DoctorSql.NAME), row.get(DoctorSql.SECONDS)),
+          "Finish it in the application, or use pg_terminate_backend or ROLLBACK PREPARED.");
+    }
+  }
+
+  private void checkLockHolders() throws SQLException {
+    for (Row row : RoundTrip.query(connection, DoctorSql.UNEXPECTED_LOCKS)) {
+      long pid = row.get(DoctorSql.PID);
+      add(
+          "Session %d of %s holds %s and can block the queue."
+              .formatted(pid, row.get(DoctorSql.ROLE), row.get(DoctorSql.NAME)),
+          "SELECT pg_terminate_backend("
+              + pid
+              + "); Any role that can connect can take an advisory lock, so REVOKE CONNECT on the database from PUBLIC and grant it only to trusted roles.");
+    }
+  }
+
+  private void checkConnections() throws SQLException {
+    Row row = RoundTrip.query(connection, DoctorSql.CONNECTIONS).get(0);
+    long used = row.get(DoctorSql.USED);
+    long max = row.get(DoctorSql.MAX);
+    if (100 * used > MAX_CONNECTION_PERCENT * max) {
+      add(
+          "%d of %d server connections are in use.".formatted(used, max),
+          "Reduce the connection pool sizes, or raise max_connections.");
+    }
+  }
+
+  /** Reports missing service roles and privileges, unless the store uses only the owner role. */
+  private void checkGrants(List<Role> roles) throws SQLException {
+    List<String> services = roles.stream().map(Role::service).toList();
+    if (!rolesExpected && !services.contains("runtime") && !services.contains("operator")) {
+      return;
+    }
+    for (String service : List.of("runtime", "dispatcher", "operator")) {
+      if (!services.contains(service)) {
+        add(
+            "No role has the %s privileges.".formatted(service),
+            "Run WorkStore.roles(...).deploy() or db/roles/grant-roles.sql.");
+      }
+    }
+    for (Role role : roles) {
+      if (!role.is("owner")) {
+        new RoleInspection(connection, role, this::add).checkMissingPrivileges();
+      }
+    }
+  }
+
+  private void checkRoles() throws SQLException {
+    List<Role> roles = ServiceRolesSql.find(connection);
+    checkGrants(roles);
+    boolean hasServiceRoles = roles.stream().anyMatch(role -> role.is("runtime"));
+    for (Role role : roles) {
+      if (!role.is("owner")) {
+        new RoleInspection(connection, role, this::add).checkExcessPrivileges();
+      } else if (!hasServiceRoles && role.bypassesRls()) {
+        add(
+            "The only role, %s, has SUPERUSER or BYPASSRLS, which the library does not need."
+                .formatted(role.name()),
+            "Run fence init to create restricted roles, or use an owner without SUPERUSER and BYPASSRLS.");
+      }
+      if (role.is(hasServiceRoles ? "runtime" : "owner")) { // the role that runs the jobs
+        new SessionInspection(connection, role.name(), this::add).check();
+        checkConnectionLimit(role.name(), role.connectionLimit());
+      }
+    }
+  }
+
+  private void checkConnectionLimit(String role, int limit) {
+    if (limit >= 0 && limit < MIN_WORKER_CONNECTIONS) {
+      add(
+          "Role %s is limited to %d connections; a worker needs %d, plus one for each running attempt."
+              .formatted(role, limit, MIN_WORKER_CONNECTIONS - 1),
+          "ALTER ROLE %s CONNECTION LIMIT -1;".formatted(role));
+    }
+  }
+
+  private void checkSlots() throws SQLException {
+    for (String slot :
+        CatalogSql.values(RoundTrip.query(connection, DoctorSql.SLOTS_BLOCKING_VACUUM))) {
+      add(
+          "Replication slot %s keeps vacuum from removing dead rows, which slows the queue."
+              .formatted(slot),
+          "End long queries on its standby, or drop the slot if the standby is gone.");
+    }
+  }
+
+  private void checkCopies() throws SQLException {
+    for (String copy : CatalogSql.values(RoundTrip.query(connection, DoctorSql.LIVE_COPIES))) {
+      add(
+          "Workers are running in database %s, which has a copy of this store: both copies can send the same job."
+              .formatted(copy),
+          "Stop the workers of one copy. To keep both, mark each scope as moved in one of them; see docs/scaling.md.");
+    }
+  }
+
+  private void checkRetention() throws SQLException {
+    if (!RoundTrip.query(connection, DoctorSql.RETENTION_OFF).isEmpty()) {
+      add(
+          "Retention has not run in the last 7 days: payloads, results and stack traces stay forever.",
+          "Run fence retention or WorkStore.purge() daily, or set fence.retention.work-ttl.");
+    }
+  }
+
+  private void checkConflicts() throws SQLException {
+    if (!RoundTrip.execute(connection, DoctorSql.FIND_CONFLICT, new Binds())
+        .of(DoctorSql.ANY_CONFLICT)
+        .isEmpty()) {
+      add(
+          "There are unacknowledged conflicts: an effect may be duplicated or misreported.",
+          "Run fence conflicts list, check the provider, then run fence conflicts acknowledge.");
+    }
+  }
+
+  private void checkDeclarations() throws SQLException {
+    Row row = RoundTrip.query(connection, DoctorSql.DECLARATIONS).single();
+    for (String declaration : row.get(DoctorSql.NOT_IN_EFFECT)) {
+      add(
+          "The declaration of %s is not in effect.".formatted(declaration),
+          Problem.DECLARATION_NOT_IN_EFFECT.fix());
+    }
+  }
+
+  private void checkEpoch() throws SQLException {
+    for (Row row : RoundTrip.query(connection, DoctorSql.OLD_WORKERS)) {
+      add(
+          "Worker %s was started before the last epoch rotation and is locked out."
+              .formatted(row.get(Tables.WORKER.DISPLAY_NAME)),
+          "Restart it.");
+    }
+  }
+
+  private void checkLostWorkers() throws SQLException {
+    for (Row row : RoundTrip.query(connection, DoctorSql.LOST_WORKERS)) {
+      add(
+          "Worker %s sends no heartbeats but still has database sessions, so its jobs may wait for it."
+              .formatted(row.get(Tables.WORKER.DISPLAY_NAME)),
+          "If its process exists, stop it. Otherwise run fence workers disconnect %s --reason TEXT."
+              .formatted(row.get(Tables.WORKER.WORKER_ID)));
+    }
+  }
+
+  private static List<Finding> integrityFindings(Connection connection) throws SQLException {
+    List<Finding> findings = new ArrayList<>();
+    for (String problem : IntegritySql.fullScan(connection)) {
+      String fix = problem.startsWith("Citus:") ? CITUS_FIX : INTEGRITY_FIX;
+      findings.add(new Views.Finding(problem, fix));
+    }
+    return findings;
+  }
+}

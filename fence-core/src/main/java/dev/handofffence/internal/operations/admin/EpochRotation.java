@@ -1,0 +1,69 @@
+package dev.handofffence.internal.operations.admin;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.generated.tables.records.StoreRecord;
+import dev.handofffence.internal.command.CommandSql;
+import dev.handofffence.internal.jdbc.LockTimeouts;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.BlockingBackends;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.store.StoreCheck;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.internal.validation.Arguments;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import javax.sql.DataSource;
+
+/**
+ * Rotates the epoch of a store. The update is a compare-and-swap, so it fails if another rotation
+ * commits first.
+ */
+final class EpochRotation {
+
+  private EpochRotation() {}
+
+  static UUID rotate(DataSource owner, String actor, String reason, Duration lockTimeout) {
+    Arguments.length("actor", actor, 1, 200);
+    Arguments.length("reason", reason, 1, 2000);
+    Arguments.between("lockTimeout", lockTimeout, Duration.ZERO, Duration.ofDays(1));
+    // Only the row in durable.store has to be readable. An operator must be able to lock out old
+    // processes even if another table or a trigger has been altered.
+    SchemaInspection schema = SchemaInspection.of(owner);
+    StoreRecord store = schema.store().orElseGet(schema::requireUsable);
+    UUID next = UUID.randomUUID();
+    Binds binds =
+        new Binds()
+            .set(EpochSql.EXPECTED, store.getActiveEpoch())
+            .set(EpochSql.NEXT, next)
+            .set(CommandSql.ACTOR, actor)
+            .set(CommandSql.REASON, reason)
+            .set(StoreSql.LOCK_TIMEOUT, TimeUnit.MICROSECONDS.convert(lockTimeout));
+    Rows storeRows =
+        OwnerConnection.with(owner, "Rotating the epoch", connection -> execute(connection, binds));
+    StoreCheck.verify(StoreSql.store(storeRows), new StoreIdentity(store.getStoreId(), next));
+
+    return next;
+  }
+
+  private static Rows execute(Connection connection, Binds binds) throws SQLException {
+    try {
+      return RoundTrip.execute(connection, EpochSql.ROTATE, binds).of(StoreSql.READ);
+    } catch (SQLException e) {
+      if (LockTimeouts.LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {
+        throw new FenceException(
+            Problem.STORE_BUSY,
+            "Epoch rotation timed out waiting for the backends with pids "
+                + BlockingBackends.namedIn(e)
+                + "; nothing was changed. Retry when their transactions have finished.",
+            e);
+      }
+      throw e;
+    }
+  }
+}

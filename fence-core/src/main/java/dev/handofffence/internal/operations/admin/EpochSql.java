@@ -1,0 +1,71 @@
+package dev.handofffence.internal.operations.admin;
+
+import static dev.handofffence.generated.Tables.EPOCH;
+import static dev.handofffence.generated.Tables.STORE;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.name;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.update;
+import static org.jooq.impl.DSL.with;
+
+import dev.handofffence.generated.routines.AddFailover;
+import dev.handofffence.internal.command.CommandSql;
+import dev.handofffence.internal.sql.Columns;
+import dev.handofffence.internal.sql.FunctionCall;
+import dev.handofffence.internal.sql.InsertSelect;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.StoreCheck;
+import dev.handofffence.internal.store.StoreSql;
+import java.util.UUID;
+import org.jooq.Param;
+import org.jooq.impl.SQLDataType;
+
+/** The statements of an epoch rotation. */
+final class EpochSql {
+  static final Param<UUID> NEXT = param("next_epoch", SQLDataType.UUID);
+  static final Param<UUID> EXPECTED = param("expected_epoch", SQLDataType.UUID);
+
+  /** Activates the next epoch if the expected one is still active. */
+  static final Script ROTATE = StoreSql.change(activate(), recordFailover());
+
+  private EpochSql() {}
+
+  /** The rotation also stands for a failover that has not been recorded yet. */
+  private static Statement recordFailover() {
+    return Statement.of(
+        select(
+                new FunctionCall(new AddFailover())
+                    .set(AddFailover.FAILOVER_KIND, inline("rotation"))
+                    .set(AddFailover.LOST_SINCE, inline(null, SQLDataType.INSTANT))
+                    .build())
+            .from(STORE)
+            .where(STORE.ACTIVE_EPOCH.eq(NEXT)));
+  }
+
+  /**
+   * Updates {@code durable.store} and records the rotation in {@code durable.epoch}, in one
+   * statement.
+   */
+  private static Statement activate() {
+    var activated =
+        name("activated")
+            .as(
+                update(STORE)
+                    .set(STORE.ACTIVE_EPOCH, NEXT)
+                    .set(STORE.EPOCH_NO, STORE.EPOCH_NO.plus(inline(1)))
+                    .where(STORE.ACTIVE_EPOCH.eq(EXPECTED))
+                    .and(STORE.MIN_WRITER_VERSION.le(inline(StoreCheck.SCHEMA_VERSION)))
+                    .and(STORE.SCHEMA_VERSION.ge(inline(StoreCheck.SCHEMA_VERSION)))
+                    .returning(STORE.EPOCH_NO));
+    return Statement.of(
+        new InsertSelect()
+            .set(EPOCH.EPOCH_NO, Columns.column(activated, STORE.EPOCH_NO))
+            .set(EPOCH.EPOCH_, NEXT)
+            .set(EPOCH.PREVIOUS_EPOCH, EXPECTED)
+            .set(EPOCH.ACTOR, CommandSql.ACTOR)
+            .set(EPOCH.REASON, CommandSql.REASON)
+            .build(with(activated).insertInto(EPOCH), select -> select.from(activated)));
+  }
+}

@@ -1,0 +1,77 @@
+package dev.handofffence.internal.operations.admin;
+
+import static dev.handofffence.internal.operations.admin.RetentionSql.ERASED_SCOPE;
+import static dev.handofffence.internal.operations.admin.RetentionSql.ERASED_WORK;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.internal.jdbc.AutocommitConnection;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.Identifiers;
+import dev.handofffence.internal.validation.Arguments;
+import java.util.Optional;
+import java.util.UUID;
+import javax.sql.DataSource;
+import org.jooq.Field;
+
+/** One request to erase a job or a scope. */
+final class Erasure {
+  private final DataSource dataSource;
+  private final Binds binds;
+
+  Erasure(DataSource dataSource, String scope, String actor, String reason) {
+    Arguments.length("actor", actor, 1, 200);
+    Arguments.length("reason", reason, 1, 2000);
+    this.dataSource = dataSource;
+    this.binds =
+        new Binds()
+            .set(RetentionSql.SCOPE, Identifiers.check("scope", scope))
+            .set(RetentionSql.ACTOR, actor)
+            .set(RetentionSql.REASON, reason);
+  }
+
+  /** Erases a job, and returns whether the job exists. */
+  boolean eraseWork(String contract, String key) {
+    binds
+        .set(RetentionSql.CONTRACT, Identifiers.check("contract", contract))
+        .set(RetentionSql.KEY, Identifiers.key(key));
+    return call(RetentionSql.ERASE_WORK, ERASED_WORK.REFUSAL).isPresent();
+  }
+
+  /** Erases the scope in batches, and returns the number of erased jobs. */
+  long eraseScope() {
+    long erased = 0;
+    UUID lastWorkId = new UUID(0, 0);
+    while (lastWorkId != null) {
+      binds.set(RetentionSql.AFTER_WORK, lastWorkId);
+      Row batch =
+          call(RetentionSql.ERASE_SCOPE, ERASED_SCOPE.REFUSAL)
+              .orElseThrow(() -> new FenceException(Problem.SCOPE_NOT_FOUND));
+      erased += batch.get(ERASED_SCOPE.ERASED);
+      lastWorkId = batch.get(ERASED_SCOPE.LAST_WORK);
+    }
+    return erased;
+  }
+
+  /**
+   * Calls an SQL function that erases data, and throws DUR425 if the function returns a reason for
+   * refusing.
+   */
+  private Optional<Row> call(Statement function, Field<String> refusal) {
+    Optional<Row> result =
+        AutocommitConnection.with(
+            dataSource,
+            "Erasure",
+            connection -> RoundTrip.query(connection, function, binds).optional());
+    String reason = result.map(row -> row.get(refusal)).orElse(null);
+    if ("moved".equals(reason)) {
+      throw new FenceException(Problem.SCOPE_MOVED);
+    } else if (reason != null) {
+      throw new FenceException(Problem.ERASURE_REFUSED, reason);
+    }
+    return result;
+  }
+}

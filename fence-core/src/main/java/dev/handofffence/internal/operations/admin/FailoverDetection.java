@@ -1,0 +1,77 @@
+package dev.handofffence.internal.operations.admin;
+
+import static dev.handofffence.generated.Tables.FAILOVER;
+import static dev.handofffence.generated.Tables.SERVER;
+
+import dev.handofffence.Problem;
+import dev.handofffence.internal.command.Command;
+import dev.handofffence.internal.operations.failover.FailoverSql;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Script;
+import java.sql.Connection;
+import java.sql.SQLException;
+import javax.sql.DataSource;
+
+/** Configures failover detection, and diagnoses failovers and replication settings. */
+final class FailoverDetection {
+  private FailoverDetection() {}
+
+  /** Runs a script of {@link ReplicationSql} that turns a setting on or off. */
+  static void configure(
+      DataSource owner, String name, Script setting, boolean enabled, String actor, String reason) {
+    Command command =
+        Command.ofOwner(
+                SchemaInspection.of(owner).requireUsable(), "configure_failover", actor, reason)
+            .withArguments(name + "=" + enabled);
+    RoundTrip change =
+        new RoundTrip().add(setting, new Binds().set(ReplicationSql.ENABLED, enabled));
+    OwnerConnection.with(
+        owner, "Configuring failover detection", c -> command.record(change, null).send(c, null));
+  }
+
+  /**
+   * Reports unsafe replication settings, and failovers that have not been acknowledged. Only the
+   * owner, operator and viewer roles may query for a failover that no worker has recorded yet. For
+   * other roles, that query fails. It runs last so that they still get all other findings.
+   */
+  static void diagnose(Connection connection, Findings findings) throws SQLException {
+    diagnoseSettings(RoundTrip.query(connection, ReplicationSql.SETTINGS).single(), findings);
+    for (Row row : RoundTrip.query(connection, ReplicationSql.UNACKNOWLEDGED)) {
+      findings.add(
+          "Failover %d (%s) at %s may have lost commits."
+              .formatted(
+                  row.get(FAILOVER.FAILOVER_ID),
+                  row.get(FAILOVER.KIND),
+                  row.get(FAILOVER.DETECTED_AT)),
+          Problem.FAILOVER_DETECTED.fix());
+    }
+    String pending =
+        RoundTrip.query(connection, FailoverSql.PENDING).single().get(FailoverSql.PENDING_KIND);
+    if (pending != null) {
+      findings.add(
+          "No worker has connected since a failover or restore (" + pending + ").",
+          "Start a worker. Before claiming any job, it finds the jobs that could have run before the failover and marks them as ambiguous.");
+    }
+  }
+
+  private static void diagnoseSettings(Row server, Findings findings) {
+    boolean isAsynchronous = server.get(ReplicationSql.STANDBY_NAMES).isBlank();
+    if (isAsynchronous && server.get(SERVER.SYNCHRONOUS)) {
+      findings.add(
+          "Synchronous replication is declared, but synchronous_standby_names is empty:"
+              + " a failover can lose commits and repeat effects unnoticed.",
+          "Set synchronous_standby_names, or run fence failover configure --synchronous=false --reason TEXT.");
+    } else if (isAsynchronous && server.get(ReplicationSql.HAS_STANDBYS)) {
+      findings.add(
+          "All standbys are asynchronous: a failover can lose enqueues and cancellations.",
+          "Set synchronous_standby_names, or review the limits in docs/high-availability.md.");
+    }
+    if (server.get(SERVER.TIMELINE) == null && !server.get(SERVER.DETECT_SNAPSHOTS)) {
+      findings.add(
+          "The server does not expose its WAL timeline, so failovers are not detected.",
+          "Run fence failover configure --detect-snapshots=true --reason TEXT.");
+    }
+  }
+}

@@ -1,0 +1,101 @@
+package dev.handofffence.internal.operations.admin;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.internal.sql.SqlFailure;
+import java.io.IOException;
+import java.net.URL;
+import java.sql.SQLException;
+import java.util.Collections;
+import java.util.Enumeration;
+import javax.sql.DataSource;
+import org.flywaydb.core.Flyway;
+import org.flywaydb.core.api.FlywayException;
+import org.flywaydb.core.api.configuration.FluentConfiguration;
+import org.flywaydb.core.extensibility.ConfigurationExtension;
+import org.flywaydb.core.extensibility.Plugin;
+
+/** Applies the migrations with Flyway, an optional dependency. */
+final class Migration {
+
+  private Migration() {}
+
+  static void run(DataSource owner, MigrationHistorySql history) {
+    try {
+      configure(OwnerConnection.with(owner, "Migrating the schema", Doctor::usesPooler))
+          .dataSource(owner)
+          .locations("classpath:durable/migration")
+          .failOnMissingLocations(true)
+          .outputQueryResults(false)
+          .lockRetryCount(600) // one retry per second while another process migrates
+          .schemas(history.schema())
+          .table(history.table())
+          // The history table may also list the application's migrations, with higher versions.
+          .ignoreMigrationPatterns("*:missing", "*:future")
+          .outOfOrder(!history.equals(MigrationHistorySql.DEFAULT))
+          .load()
+          .migrate();
+    } catch (FlywayException e) {
+      for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+        if (cause instanceof SQLException sql) {
+          throw SqlFailure.ofMigration(sql);
+        }
+      }
+      // The error code is compared by name, because its enum differs between Flyway versions.
+      if (String.valueOf(e.getErrorCode())
+          .equals("NON_EMPTY_SCHEMA_WITHOUT_SCHEMA_HISTORY_TABLE")) {
+        throw new FenceException(
+            Problem.SCHEMA_INCONSISTENT,
+            "Schema durable contains objects that the library did not create. "
+                + SqlFailure.ONE_STORE
+                + ". Rename the existing schema or use another database.",
+            e);
+      }
+      throw new FenceException(Problem.SCHEMA_INCONSISTENT, "Flyway rejected the migrations", e);
+    }
+  }
+
+  /**
+   * CREATE INDEX CONCURRENTLY would wait forever for the transaction in which Flyway holds its lock
+   * by default. A session lock avoids that, but a pooler may never release it.
+   *
+   * <p>This uses reflection because the typed setting differs between Flyway versions and is in a
+   * further module, and the setting by name needs Jackson.
+   */
+  @SuppressWarnings("deprecation") // Flyway 11, which Spring Boot 3.5 uses, lacks the replacement
+  private static FluentConfiguration configure(boolean isPooled) {
+    FluentConfiguration configuration = Flyway.configure(new WithoutCallbacks());
+    for (Plugin plugin :
+        configuration.getPluginRegister().getPlugins(ConfigurationExtension.class)) {
+      if (plugin.getClass().getSimpleName().equals("PostgreSQLConfigurationExtension")) {
+        try {
+          plugin
+              .getClass()
+              .getMethod("setTransactionalLock", boolean.class)
+              .invoke(plugin, isPooled);
+        } catch (ReflectiveOperationException e) {
+          throw new IllegalStateException("This version of Flyway is not supported", e);
+        }
+      }
+    }
+    return configuration;
+  }
+
+  /**
+   * Hides the package {@code db.callback}. Flyway runs the application's callbacks in that package
+   * with every configuration, and has no setting to prevent it.
+   */
+  private static final class WithoutCallbacks extends ClassLoader {
+
+    WithoutCallbacks() {
+      super(Thread.currentThread().getContextClassLoader());
+    }
+
+    @Override
+    public Enumeration<URL> getResources(String name) throws IOException {
+      return name.startsWith("db/callback")
+          ? Collections.emptyEnumeration()
+          : super.getResources(name);
+    }
+  }
+}

@@ -1,0 +1,116 @@
+package dev.handofffence.internal.operations.admin;
+
+import dev.handofffence.internal.jdbc.ServiceRolesSql.Role;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Statement;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * Compares the privileges of one service role with those that it needs. The required privileges are
+ * listed in {@code durable.service_grant}.
+ */
+final class RoleInspection {
+  private static final String RESET_GRANTS =
+      "Run fence migrate or WorkStore.deploy() to reset the grants.";
+
+  private final Connection connection;
+  private final Role role;
+  private final Findings findings;
+
+  /** A privilege on a column, or on the whole object if {@code column} is empty. */
+  private record Grant(String privilege, String object, String column) {
+    Grant(Row row) {
+      this(row.get(RoleSql.PRIVILEGE), row.get(RoleSql.OBJECT), row.get(RoleSql.COLUMN));
+    }
+  }
+
+  RoleInspection(Connection connection, Role role, Findings findings) {
+    this.connection = connection;
+    this.role = role;
+    this.findings = findings;
+  }
+
+  void checkMissingPrivileges() throws SQLException {
+    report(
+        "lacks " + role.service() + " privileges:",
+        difference(required(), granted()),
+        RESET_GRANTS);
+  }
+
+  /** Reports everything that gives this role more access than it needs for its task. */
+  void checkExcessPrivileges() throws SQLException {
+    List<String> groups = CatalogSql.values(query(RoleSql.MEMBERSHIPS));
+    if (!groups.isEmpty()) {
+      // Report only the membership. A list of all inherited privileges would obscure it.
+      report(
+          "is a member of",
+          groups,
+          "REVOKE %s FROM %s;".formatted(String.join(", ", groups), role.name()));
+      return;
+    }
+    report(
+        "has privileged attributes:",
+        CatalogSql.values(query(RoleSql.ATTRIBUTES)),
+        "ALTER ROLE %s NOSUPERUSER NOBYPASSRLS NOCREATEROLE NOCREATEDB;".formatted(role.name()));
+    report(
+        "owns",
+        CatalogSql.values(query(RoleSql.OWNED)),
+        "Transfer ownership with ALTER ... OWNER TO, then run fence migrate.");
+    report(
+        "has privileges that the " + role.service() + " does not need:",
+        difference(granted(), required()),
+        RESET_GRANTS);
+  }
+
+  /** Adds a finding that lists the details, unless there are none. */
+  private void report(String description, List<String> details, String fix) {
+    if (!details.isEmpty()) {
+      findings.add(
+          "Role %s %s %s.".formatted(role.name(), description, String.join(", ", details)), fix);
+    }
+  }
+
+  private Set<Grant> required() throws SQLException {
+    Set<Grant> grants = new HashSet<>(query(RoleSql.REQUIRED_GRANTS).map(Grant::new));
+    grants.add(new Grant("USAGE", "schema durable", ""));
+    return grants;
+  }
+
+  private Set<Grant> granted() throws SQLException {
+    return Set.copyOf(query(RoleSql.GRANTS).map(Grant::new));
+  }
+
+  private Rows query(Statement statement) throws SQLException {
+    Binds binds = new Binds().set(RoleSql.ROLE, role.name()).set(RoleSql.SERVICE, role.service());
+    return RoundTrip.query(connection, statement, binds);
+  }
+
+  /** Describes the grants that are not in {@code others}, as in "UPDATE on work (code)". */
+  private static List<String> difference(Set<Grant> grants, Set<Grant> others) {
+    Map<String, String> columns =
+        grants.stream()
+            .filter(grant -> !others.contains(grant))
+            .sorted(Comparator.comparing(Grant::column))
+            .collect(
+                Collectors.groupingBy(
+                    grant -> grant.privilege() + " on " + grant.object(),
+                    TreeMap::new,
+                    Collectors.mapping(Grant::column, Collectors.joining(", "))));
+    List<String> descriptions = new ArrayList<>();
+    columns.forEach(
+        (grant, names) -> descriptions.add(names.isEmpty() ? grant : grant + " (" + names + ")"));
+    return descriptions;
+  }
+}

@@ -1,0 +1,108 @@
+package dev.handofffence.internal.operations.admin;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.generated.Durable;
+import dev.handofffence.generated.tables.records.StoreRecord;
+import dev.handofffence.internal.jdbc.DataNodeSql;
+import dev.handofffence.internal.operations.view.Views;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.store.StoreCheck;
+import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.store.WorkStore.Finding;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.jooq.Table;
+
+/**
+ * The result of comparing the deployed schema with the one this library was built for.
+ *
+ * @param store the row of {@code durable.store}, if it is readable
+ * @param problem why the schema is unusable; empty if it is usable
+ * @param details the objects that are missing or were altered
+ */
+record SchemaInspection(
+    Optional<StoreRecord> store, Optional<Problem> problem, List<String> details) {
+  static SchemaInspection of(DataSource owner) {
+    return OwnerConnection.with(owner, "Inspecting the schema", SchemaInspection::of);
+  }
+
+  static SchemaInspection of(Connection connection) throws SQLException {
+    if (DataNodeSql.isDataNode(connection)) {
+      return unreadable(Problem.CITUS_DATA_NODE, List.of());
+    }
+    Set<String> columns =
+        Set.copyOf(CatalogSql.values(RoundTrip.query(connection, CatalogSql.COLUMNS)));
+    if (tables().noneMatch(table -> hasTable(columns, table))) {
+      return unreadable(Problem.SCHEMA_MISSING, List.of());
+    }
+    List<String> details = new ArrayList<>();
+    tables().flatMap(table -> missing(columns, table)).forEach(details::add);
+    if (details.stream().anyMatch(detail -> detail.startsWith("store"))) {
+      return unreadable(Problem.SCHEMA_INCONSISTENT, details);
+    }
+    details.addAll(CatalogSql.values(RoundTrip.query(connection, CatalogSql.DISABLED_PROTECTIONS)));
+    StoreRecord store = StoreSql.store(RoundTrip.query(connection, StoreSql.READ));
+    if (store == null) {
+      return unreadable(Problem.SCHEMA_INCONSISTENT, List.of("store: the row is missing"));
+    }
+    // A version mismatch takes precedence, because it explains missing objects.
+    Optional<Problem> problem = StoreCheck.schemaProblem(store);
+    if (problem.isEmpty() && !details.isEmpty()) {
+      problem = Optional.of(Problem.SCHEMA_INCONSISTENT);
+    }
+    return new SchemaInspection(Optional.of(store), problem, details);
+  }
+
+  /** Returns the store row, or throws if the schema is missing, incompatible or altered. */
+  StoreRecord requireUsable() {
+    if (problem.isPresent()) {
+      throw new FenceException(
+          problem.get(), details.isEmpty() ? null : String.join("; ", details));
+    }
+    return store.orElseThrow();
+  }
+
+  List<Finding> findings() {
+    return Stream.concat(
+            problem.stream().<Finding>map(found -> new Views.Finding(found.message(), found.fix())),
+            details.stream()
+                .<Finding>map(
+                    detail -> new Views.Finding(detail, Problem.SCHEMA_INCONSISTENT.fix())))
+        .toList();
+  }
+
+  private static SchemaInspection unreadable(Problem problem, List<String> details) {
+    return new SchemaInspection(Optional.empty(), Optional.of(problem), details);
+  }
+
+  private static Stream<String> missing(Set<String> columns, Table<?> table) {
+    if (!hasTable(columns, table)) {
+      String kind = table.getTableType().isView() ? "view" : "table";
+      return Stream.of(table.getName() + ": the " + kind + " is missing");
+    }
+    return Arrays.stream(table.fields())
+        .filter(field -> !columns.contains(table.getName() + "." + field.getName()))
+        .map(field -> table.getName() + ": column " + field.getName() + " is missing");
+  }
+
+  private static boolean hasTable(Set<String> columns, Table<?> table) {
+    return columns.stream().anyMatch(column -> column.startsWith(table.getName() + "."));
+  }
+
+  /**
+   * Returns the expected tables and views. jOOQ also lists table-valued functions, which are
+   * skipped.
+   */
+  private static Stream<Table<?>> tables() {
+    return Durable.DURABLE.getTables().stream()
+        .filter(table -> table.getTableType().isTable() || table.getTableType().isView());
+  }
+}

@@ -1,0 +1,267 @@
+package dev.handofffence.internal.operations.admin;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.handofffence.Encryption;
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.generated.tables.records.StoreRecord;
+import dev.handofffence.internal.command.Command;
+import dev.handofffence.internal.jdbc.LockTimeouts;
+import dev.handofffence.internal.operations.admin.EncryptionSql.Column;
+import dev.handofffence.internal.operations.admin.EncryptionSql.Replacement;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.BlockingBackends;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.Envelope;
+import dev.handofffence.internal.store.KeyIds;
+import dev.handofffence.internal.store.Place;
+import dev.handofffence.internal.store.Place.Content;
+import dev.handofffence.internal.store.StoreCheck;
+import dev.handofffence.internal.store.StoreCipher;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.internal.store.WorkerKeysSql;
+import dev.handofffence.internal.validation.Arguments;
+import dev.handofffence.store.EncryptionState;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/** Turns encryption on, and makes one pass over the store to encrypt it with the current key. */
+final class StoreEncryption {
+
+  private final Connection owner;
+  private final StoreCipher cipher;
+  private final byte[] header;
+  private long found;
+  private @Nullable FenceException firstFailure;
+
+  private StoreEncryption(Connection owner, StoreCipher cipher, int keyId) {
+    this.owner = owner;
+    this.cipher = cipher;
+    this.header = Envelope.header(keyId);
+  }
+
+  static long encrypt(DataSource owner, Encryption keys, String actor, String reason) {
+    StoreRecord store = verify(owner, keys);
+    Command command =
+        Command.ofOwner(store, "encrypt", actor, reason)
+            .withArguments("keyId=" + Integer.toUnsignedString(keys.keyId()));
+    return OwnerConnection.with(
+        owner,
+        "Encrypting the store",
+        connection ->
+            new StoreEncryption(connection, new StoreCipher(keys), keys.keyId())
+                .run(store, command));
+  }
+
+  /** Encryption cannot be turned off again, so the keys are first tried and compared. */
+  static StoreRecord verify(DataSource owner, Encryption keys) {
+    StoreCipher cipher = new StoreCipher(keys);
+    byte[] sample = cipher.digestKeyId();
+    Place place = Place.ofPayload(0, "", "");
+    if (!Arrays.equals(sample, new StoreCipher(keys).digestKeyId())
+        || !Arrays.equals(sample, cipher.open(place, cipher.reseal(place, sample, sample)))) {
+      throw Arguments.invalid(
+          "digest() must be deterministic, and decrypt() must reverse encrypt()");
+    }
+    StoreRecord store = SchemaInspection.of(owner).requireUsable();
+    observe(store, store, cipher);
+    OwnerConnection.with(
+        owner,
+        "Comparing encryption keys",
+        connection -> {
+          // Row-level security would hide every value from another role, which would then find
+          // none.
+          if (!RoundTrip.query(connection, EncryptionSql.IS_RESTRICTED).isEmpty()) {
+            throw Arguments.invalid("encrypt() must connect as the schema owner");
+          }
+          WorkerKeysSql.requireReadable(cipher.keyIds(), WorkerKeysSql.read(connection).stream());
+          return store;
+        });
+    return store;
+  }
+
+  private static void observe(
+      @Nullable StoreRecord current, StoreRecord expected, StoreCipher cipher) {
+    StoreCheck.verify(
+        current, new StoreIdentity(expected.getStoreId(), expected.getActiveEpoch(), cipher));
+    cipher.requireKeys();
+  }
+
+  /** Reports an unfinished setup, and workers that cannot read what others write. */
+  static void diagnose(Connection connection, Findings findings) throws SQLException {
+    StoreRecord store =
+        Objects.requireNonNull(StoreSql.store(RoundTrip.query(connection, StoreSql.READ)));
+    String digest = HexFormat.of().formatHex(store.getDigestKeyId());
+    if (state(store) == EncryptionState.PARTIAL) {
+      findings.add(
+          "Encryption is on, but older values may be unencrypted, and plaintext is still accepted.",
+          "Repeat fence encrypt until it finds no value.");
+    }
+    List<WorkerKeysSql.Worker> workers = WorkerKeysSql.read(connection);
+    List<KeyIds> writers =
+        workers.stream()
+            .map(WorkerKeysSql.Worker::keys)
+            .filter(keys -> digest.isEmpty() ? !keys.isEmpty() : keys.digest().equals(digest))
+            .toList();
+    if (digest.isEmpty() && !writers.isEmpty()) {
+      findings.add(
+          "Workers have keys, but encryption is off.",
+          "Give every process the keys, then run fence encrypt.");
+    }
+    String unable =
+        WorkerKeysSql.names(
+            workers.stream()
+                .filter(
+                    worker ->
+                        (!digest.isEmpty() && !worker.keys().digest().equals(digest))
+                            || !writers.stream().allMatch(worker.keys()::canRead)));
+    if (!unable.isEmpty()) {
+      findings.add(
+          "These workers cannot read what other processes encrypt: " + unable + ".",
+          "Give every process the same digest key, and each data key that is in use.");
+    }
+  }
+
+  static EncryptionState state(StoreRecord store) {
+    if (store.getDigestKeyId().length == 0) {
+      return EncryptionState.OFF;
+    }
+    return store.getFullyEncrypted() ? EncryptionState.FULL : EncryptionState.PARTIAL;
+  }
+
+  private long run(StoreRecord store, Command command) throws SQLException {
+    command.record(new RoundTrip(), null).send(owner, null); // first, because many commits follow
+    observe(
+        state(store) == EncryptionState.OFF ? changeStore(EncryptionSql.TURN_ON) : store,
+        store,
+        cipher);
+    for (Column column : Column.values()) {
+      encryptColumn(column);
+    }
+    if (firstFailure != null) {
+      throw firstFailure;
+    } else if (found == 0 && cipher.isPartlyEncrypted()) {
+      changeStore(EncryptionSql.REFUSE_PLAINTEXT);
+    }
+    return found;
+  }
+
+  private @Nullable StoreRecord changeStore(Script change) throws SQLException {
+    Binds binds =
+        new Binds()
+            .set(EncryptionSql.DIGEST_KEY_ID, cipher.digestKeyId())
+            .set(StoreSql.LOCK_TIMEOUT, TimeUnit.MINUTES.toMicros(1));
+    try {
+      return StoreSql.store(RoundTrip.execute(owner, change, binds).of(StoreSql.READ));
+    } catch (SQLException e) {
+      if (LockTimeouts.LOCK_NOT_AVAILABLE.equals(e.getSQLState())) {
+        throw new FenceException(
+            Problem.STORE_BUSY,
+            "sessions " + BlockingBackends.namedIn(e) + " have open transactions",
+            e);
+      }
+      throw e;
+    }
+  }
+
+  private void encryptColumn(Column column) throws SQLException {
+    Statement query = EncryptionSql.page(column);
+    Binds cursor =
+        new Binds()
+            .set(EncryptionSql.HEADER, header)
+            .set(EncryptionSql.AFTER_SCOPE, Long.MIN_VALUE)
+            .set(EncryptionSql.AFTER_ID, EncryptionSql.firstId(column));
+    while (true) {
+      Rows page =
+          RoundTrip.execute(owner, Script.of(EncryptionSql.BEGIN_SEARCH, query), cursor).of(query);
+      if (page.isEmpty()) {
+        return;
+      }
+      found += page.size();
+      Binds replacements = EncryptionSql.REPLACEMENTS.bind(new Binds(), replacements(column, page));
+      RoundTrip.execute(
+          owner, Script.of(EncryptionSql.BEGIN, EncryptionSql.replace(column)), replacements);
+      Row last = page.get(page.size() - 1);
+      cursor
+          .set(EncryptionSql.AFTER_SCOPE, last.get(EncryptionSql.SCOPE_KEY))
+          .set(EncryptionSql.AFTER_ID, last.get(EncryptionSql.ID));
+    }
+  }
+
+  /** Skips the values that cannot be decrypted, so that one of them does not hold up the rest. */
+  private List<Replacement> replacements(Column column, Rows page) {
+    List<Replacement> replacements = new ArrayList<>();
+    for (Row row : page) {
+      try {
+        replacements.add(replacement(column, row));
+      } catch (FenceException e) {
+        firstFailure = firstFailure == null ? e : firstFailure;
+      }
+    }
+    return replacements;
+  }
+
+  private Replacement replacement(Column column, Row row) {
+    long scopeKey = row.get(EncryptionSql.SCOPE_KEY);
+    String id = row.get(EncryptionSql.ID);
+    byte[] stored = row.get(EncryptionSql.VALUE);
+    if (column == Column.FINGERPRINT) {
+      return new Replacement(scopeKey, id, stored, cipher.sealDigest(stored), "");
+    }
+    Place place = place(column, scopeKey, id, row);
+    byte[] value = open(column, place, stored, row);
+    String searchable = column == Column.LABEL ? cipher.searchable(new String(value, UTF_8)) : "";
+    return new Replacement(scopeKey, id, stored, cipher.reseal(place, stored, value), searchable);
+  }
+
+  /**
+   * Refuses the plaintext that a reader would refuse, because encrypting it would make it valid.
+   */
+  private byte[] open(Column column, Place place, byte[] stored, Row row) {
+    return switch (column) {
+      case OUTCOME_RESULT, PERMIT_RESULT ->
+          cipher.openResult(
+              place,
+              stored,
+              Place.ofPayload(place.scopeKey(), place.contract(), row.get(EncryptionSql.KEY)),
+              row.get(EncryptionSql.PAYLOAD));
+      // An attempt that began before encryption can still write these.
+      case UNMATCHED_RESULT, ERROR_MESSAGE, STACK_TRACE -> cipher.openAny(place, stored);
+      default -> cipher.open(place, stored);
+    };
+  }
+
+  private static Place place(Column column, long scopeKey, String id, Row row) {
+    return switch (column) {
+      case PAYLOAD, FINGERPRINT ->
+          Place.ofPayload(scopeKey, row.get(EncryptionSql.CONTRACT), row.get(EncryptionSql.KEY));
+      case DESCRIPTION ->
+          Place.ofDescription(
+              scopeKey, row.get(EncryptionSql.CONTRACT), row.get(EncryptionSql.KEY));
+      case LABEL -> Place.ofLabel(scopeKey, UUID.fromString(id));
+      case SCHEDULE_PAYLOAD ->
+          new Place(Content.SCHEDULE_PAYLOAD, scopeKey, row.get(EncryptionSql.CONTRACT), id);
+      case SCHEDULE_OPTIONS ->
+          new Place(Content.SCHEDULE_OPTIONS, scopeKey, row.get(EncryptionSql.CONTRACT), id);
+      case UNMATCHED_RESULT, OUTCOME_RESULT, PERMIT_RESULT ->
+          Place.ofResult(
+              scopeKey, row.get(EncryptionSql.CONTRACT), row.get(EncryptionSql.PROVIDER_KEY));
+      case ERROR_MESSAGE, STACK_TRACE -> Place.ofError(scopeKey, UUID.fromString(id));
+    };
+  }
+}

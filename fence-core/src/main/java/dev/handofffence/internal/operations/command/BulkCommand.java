@@ -1,0 +1,214 @@
+package dev.handofffence.internal.operations.command;
+
+import static dev.handofffence.internal.store.OperatorSql.ROW_COUNT;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.internal.command.Command;
+import dev.handofffence.internal.command.CommandArguments;
+import dev.handofffence.internal.command.CommandBatch;
+import dev.handofffence.internal.command.CommandSpec;
+import dev.handofffence.internal.command.CommandSql;
+import dev.handofffence.internal.jdbc.AutocommitConnection;
+import dev.handofffence.internal.jdbc.LockTimeouts;
+import dev.handofffence.internal.lifecycle.Cause;
+import dev.handofffence.internal.lifecycle.Change;
+import dev.handofffence.internal.operations.query.Listing;
+import dev.handofffence.internal.operations.query.OperatorContext;
+import dev.handofffence.internal.operations.query.Search;
+import dev.handofffence.internal.operations.query.SearchSql.Candidates;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.store.Place;
+import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.Consequence;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkRevision;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.UUID;
+
+/**
+ * Applies a command to all jobs that match a filter, in one transaction per batch of jobs. An
+ * instance runs one command.
+ */
+public final class BulkCommand {
+
+  private static final int BATCH_SIZE = 500;
+
+  /** Executes or previews the command for a batch of jobs that belong to one scope. */
+  private interface BatchAction {
+    CommandResult apply(String scope, List<WorkRevision> jobs);
+  }
+
+  private final OperatorContext context;
+  private final AuditInfo audit;
+  private final Previews preview = new Previews();
+  private CommandResult total = CommandResult.of(0, Map.of());
+
+  public BulkCommand(OperatorContext context, AuditInfo audit) {
+    this.context = context;
+    this.audit = audit;
+  }
+
+  /**
+   * Cancels, retries, reschedules or resolves jobs.
+   *
+   * @param candidates the set of jobs to search by default. A filter by ID, key, state or effect
+   *     can narrow the search.
+   */
+  public CommandResult changeJobs(CommandSpec spec, Candidates candidates) {
+    Command command = spec.toCommand(context.verifyStore(), context.withDefaults(audit));
+    if (!context.dryRun()) {
+      // The command would otherwise detect the failover itself, and refuse the jobs as changed.
+      LockTimeouts.translate(
+          () ->
+              AutocommitConnection.with(
+                  context.dataSource(),
+                  "The command " + spec.kind(),
+                  c -> RoundTrip.execute(c, BulkCommandSql.CHECK_SERVER, new Binds())));
+    }
+    Search search = Search.of(context, spec.filter(), candidates);
+    boolean hasResult = spec.appliesToOneJob();
+    if (hasResult && !spec.filter().namesJobs() && totalChanged(command, search) > 0) {
+      // The operator supplied a job result, and an earlier call with this command ID has already
+      // stored it for one job. Stop here, because the filter may now match a different job, which
+      // must not get the same result.
+      return CommandResult.of(context.dryRun() ? 0 : 1, Map.of());
+    }
+    return run(
+        command,
+        search,
+        hasResult,
+        (scope, jobs) -> {
+          Map<UUID, OptionalLong> revisions = new LinkedHashMap<>();
+          jobs.forEach(job -> revisions.put(job.workId(), expectedRevision(spec, job)));
+          Optional<CommandSpec> stored =
+              spec.result() == null ? Optional.of(spec) : sealed(spec, command, jobs.get(0));
+          if (stored.isEmpty()) {
+            return CommandResult.of(0, Map.of());
+          }
+          CommandBatch batch = new CommandBatch(stored.get(), command, scope, revisions);
+          return context.dryRun()
+              ? dryRun(batch)
+              : batch.execute(context.dataSource());
+        });
+  }
+
+  /** Adds the jobs that a batch would change to the preview. */
+  private CommandResult dryRun(CommandBatch batch) {
+    List<Change> changes = new ArrayList<>();
+    CommandResult result = batch.dryRun(context.dataSource(), changes::add);
+    Map<WorkRevision, Consequence> eligible = new LinkedHashMap<>();
+    for (Change change : changes) {
+      WorkRevision job = WorkRevision.of(batch.scope(), change.workId(), change.previousRevision());
+      eligible.put(job, change.consequence());
+    }
+    preview.add(context, batch.command(), batch.scope(), eligible);
+    return result;
+  }
+
+  /** Encrypts a command's result for its job. Returns empty if the job no longer exists. */
+  private Optional<CommandSpec> sealed(CommandSpec spec, Command command, WorkRevision job) {
+    WorkFilter filter = WorkFilter.byId(job.workId()).withScope(job.scope());
+    return Listing.of(context, filter, Candidates.ALL, 1).all().stream()
+        .findFirst()
+        .map(
+            found ->
+                Place.ofResult(ScopeKey.of(job.scope()), found.contractName(), found.providerKey()))
+        .map(place -> spec.sealed(command.store().cipher(), place));
+  }
+
+  /** Schedules an immediate retry of the failing calls of the matching jobs. */
+  public CommandResult retryCalls(WorkFilter filter) {
+    Command command =
+        context.command("retry_call", audit).withArguments(CommandArguments.of("", filter));
+    Search search = Search.of(context, filter, Candidates.FAILING_CALL);
+    FailingCalls calls = new FailingCalls(context);
+    return run(
+        command, search, false, (scope, jobs) -> calls.retry(command, scope, jobs, preview::add));
+  }
+
+  private CommandResult run(Command command, Search search, boolean hasResult, BatchAction action) {
+    if (search.filter().key().isPresent()) {
+      apply(search.atMostOne("the key exists in several scopes or contracts"), action);
+    } else if (hasResult) {
+      apply(
+          search.atMostOne("a result, a reference or a correction applies to only one job"),
+          action);
+    } else {
+      search.forEachPage(jobs -> apply(jobs, action));
+    }
+    if (context.dryRun()) {
+      return total.withPreview(preview.build());
+    }
+    return audit.commandId().isEmpty()
+        ? total
+        : CommandResult.of(totalChanged(command, search), total.refused());
+  }
+
+  private void apply(List<WorkRevision> jobs, BatchAction action) {
+    Map<String, List<WorkRevision>> byScope = new LinkedHashMap<>();
+    jobs.forEach(job -> byScope.computeIfAbsent(job.scope(), scope -> new ArrayList<>()).add(job));
+    for (List<WorkRevision> scopeJobs : byScope.values()) {
+      for (List<WorkRevision> batch : OperatorContext.batches(scopeJobs, BATCH_SIZE)) {
+        total = total.plus(applyOrSplit(batch, action));
+        context.listener().accept(total);
+      }
+    }
+  }
+
+  /**
+   * Applies the action to a batch. After a lock timeout, this method recursively retries each half
+   * of the batch. In the end, only the jobs that another transaction has locked are refused because
+   * of the timeout.
+   */
+  private static CommandResult applyOrSplit(List<WorkRevision> jobs, BatchAction action) {
+    try {
+      return action.apply(jobs.get(0).scope(), jobs);
+    } catch (FenceException e) {
+      if (e.problem() != Problem.COMMAND_IN_PROGRESS) {
+        throw e;
+      } else if (jobs.size() == 1) {
+        return CommandResult.of(0, Map.of(Problem.COMMAND_IN_PROGRESS, 1L));
+      }
+      int half = jobs.size() / 2;
+      return applyOrSplit(jobs.subList(0, half), action)
+          .plus(applyOrSplit(jobs.subList(half, jobs.size()), action));
+    }
+  }
+
+  /**
+   * Returns the revision that a job must have when it is locked. This is normally the revision that
+   * the job had when the search found it, because a job that has changed may no longer match the
+   * filter. There are two exceptions. If the filter specifies a revision, that revision is
+   * required. Otherwise, a cancellation by ID or key accepts any revision.
+   */
+  private static OptionalLong expectedRevision(CommandSpec spec, WorkRevision work) {
+    WorkFilter filter = spec.filter();
+    if (filter.revision().isPresent()) {
+      return OptionalLong.of(filter.revision().get());
+    }
+    boolean isByIdOrKey = filter.workId().isPresent() || filter.key().isPresent();
+    return isByIdOrKey && spec.cause() instanceof Cause.Cancel
+        ? OptionalLong.empty()
+        : OptionalLong.of(work.revision());
+  }
+
+  /** Counts the jobs changed by this and all earlier calls with the same command ID. */
+  private long totalChanged(Command command, Search search) {
+    Binds binds =
+        new Binds()
+            .set(BulkCommandSql.COMMAND_ID, command.audit().commandId().orElseThrow())
+            .set(CommandSql.FINGERPRINT, command.fingerprint());
+    List<Row> counts = context.queryScopes(search.scopeKeys(), BulkCommandSql.COUNT_CHANGED, binds);
+    return counts.stream().mapToLong(row -> row.get(ROW_COUNT)).sum();
+  }
+}

@@ -1,0 +1,85 @@
+package dev.handofffence.internal.operations.command;
+
+import static dev.handofffence.generated.Tables.OPERATOR_COMMAND;
+import static dev.handofffence.generated.Tables.WORK_STATE;
+import static dev.handofffence.internal.command.CommandSql.FINGERPRINT;
+import static dev.handofffence.internal.command.CommandSql.REQUIRE_DURABLE_COMMIT;
+import static dev.handofffence.internal.command.CommandSql.TARGETS;
+import static dev.handofffence.internal.command.CommandSql.WORK_IDS;
+import static dev.handofffence.internal.store.OperatorSql.BATCH_SCOPES;
+import static dev.handofffence.internal.store.OperatorSql.BATCH_SCOPE_KEY;
+import static dev.handofffence.internal.store.OperatorSql.ROW_COUNT;
+import static dev.handofffence.internal.store.OperatorSql.SCOPE_KEY;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.lateral;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.selectOne;
+
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.SessionSettings;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ServerSql;
+import org.jooq.Field;
+import org.jooq.Param;
+import org.jooq.Table;
+import org.jooq.impl.SQLDataType;
+
+/** The statements that prepare, preview and count a command on many jobs. */
+final class BulkCommandSql {
+
+  static final Param<String> COMMAND_ID = param("command_id", SQLDataType.VARCHAR);
+
+  /** Records a pending failover, which advances the revision of every job. */
+  static final Script CHECK_SERVER =
+      Script.of(REQUIRE_DURABLE_COMMIT, Statement.of(select(ServerSql.CHECK)));
+
+  /** The contract, status and code of a job, for a preview. */
+  static final Field<String> LABEL =
+      SessionSettings.function(
+              "concat_ws",
+              SQLDataType.CLOB,
+              inline(" "),
+              WORK_STATE.CONTRACT_NAME,
+              WORK_STATE.STATUS,
+              WORK_STATE.CODE)
+          .as("label");
+
+  /** Reads the ID and {@link #LABEL} of each target. */
+  static final Statement LABELS = labels();
+
+  /** Counts the jobs that a command has changed in a batch of scopes. */
+  static final Statement COUNT_CHANGED = countChanged();
+
+  private BulkCommandSql() {}
+
+  private static Statement labels() {
+    Table<?> job =
+        select(WORK_STATE.WORK_ID, LABEL)
+            .from(WORK_STATE)
+            .where(OperatorSql.isJob(WORK_STATE, SCOPE_KEY, WORK_IDS.field()))
+            .limit(inline(1))
+            .asTable("job");
+    return Statement.ofRows(select(job.fields()).from(TARGETS.table(), lateral(job)));
+  }
+
+  /**
+   * Counts the audit records of a command. Their IDs have the form {@code commandId:targetId}, so
+   * they share the prefix {@code commandId:}. The query matches the prefix with a range condition,
+   * which can use the index. The range ends at {@code commandId;}, because the semicolon follows
+   * the colon in ASCII.
+   */
+  private static Statement countChanged() {
+    Table<?> commands =
+        selectOne()
+            .from(OPERATOR_COMMAND)
+            .where(OPERATOR_COMMAND.SCOPE_KEY.eq(BATCH_SCOPE_KEY))
+            .and(OPERATOR_COMMAND.COMMAND_ID.gt(COMMAND_ID.concat(inline(":"))))
+            .and(OPERATOR_COMMAND.COMMAND_ID.lt(COMMAND_ID.concat(inline(";"))))
+            .and(OPERATOR_COMMAND.FINGERPRINT.eq(FINGERPRINT))
+            .offset(inline(0)) // forces one range scan per scope
+            .asTable("command");
+    return Statement.ofRows(select(ROW_COUNT).from(BATCH_SCOPES, lateral(commands)));
+  }
+}

@@ -1,0 +1,139 @@
+package dev.handofffence.internal.operations.command;
+
+import static dev.handofffence.generated.Tables.CONFLICT;
+import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.generated.Tables.OPEN_CONFLICT;
+import static dev.handofffence.generated.Tables.OUTCOME;
+import static dev.handofffence.internal.sql.Columns.column;
+import static dev.handofffence.internal.store.OperatorSql.isBoundJob;
+import static dev.handofffence.internal.store.OperatorSql.isJob;
+import static org.jooq.impl.DSL.coalesce;
+import static org.jooq.impl.DSL.deleteFrom;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.lateral;
+import static org.jooq.impl.DSL.name;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.with;
+
+import dev.handofffence.internal.command.CommandSql;
+import dev.handofffence.internal.operations.query.OperatorContext;
+import dev.handofffence.internal.operations.query.WorkViewSql;
+import dev.handofffence.internal.operations.view.Views;
+import dev.handofffence.internal.sql.Enums;
+import dev.handofffence.internal.sql.PlannerSql;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.SessionSettings;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.Place;
+import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.internal.store.StoreCipher;
+import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.operator.WorkConflict;
+import dev.handofffence.operator.WorkView;
+import java.util.Optional;
+import java.util.UUID;
+import org.jooq.CommonTableExpression;
+import org.jooq.Field;
+import org.jooq.Param;
+import org.jooq.Table;
+import org.jooq.impl.DSL;
+import org.jooq.impl.SQLDataType;
+
+/** Lists and acknowledges conflicts. */
+public final class ConflictSql {
+  /** The position of the conflict's outcome among those of its job. */
+  public static final Param<Integer> ENTRY = param("entry", SQLDataType.INTEGER);
+
+  /** One outcome can be part of several conflicts. */
+  public static final Param<String> CONFLICT_KIND = param("conflict_kind", SQLDataType.CLOB);
+
+  /** The unacknowledged conflicts of all scopes, oldest job first. */
+  private static final Table<?> OLDEST =
+      select(
+              OPEN_CONFLICT.SCOPE_KEY,
+              OPEN_CONFLICT.WORK_ID,
+              OPEN_CONFLICT.ENTRY,
+              OPEN_CONFLICT.KIND)
+          .from(OPEN_CONFLICT)
+          .orderBy(OPEN_CONFLICT.WORK_ID, OPEN_CONFLICT.ENTRY)
+          .limit(inline(OperatorContext.MAX_ROWS))
+          .asTable("oldest");
+
+  /** Makes the scopes of the listed conflicts visible to row-level security. */
+  public static final Statement USE_SCOPES = setVisibleScopes();
+
+  /** Reads the conflicts with their jobs and outcomes. Must follow {@link #USE_SCOPES}. */
+  public static final Statement LIST = conflicts();
+
+  /**
+   * Deletes a conflict and adds a history entry to its job. Returns a row if the conflict existed.
+   */
+  public static final Statement ACKNOWLEDGE = delete();
+
+  private ConflictSql() {}
+
+  private static Statement setVisibleScopes() {
+    Field<String> scopes =
+        DSL.arrayAggDistinct(column(OLDEST, CONFLICT.SCOPE_KEY)).cast(SQLDataType.VARCHAR);
+    return Statement.of(
+        select(SessionSettings.setLocally(StoreSql.SCOPES, coalesce(scopes, inline(""))))
+            .select(PlannerSql.USE_INDEXES)
+            .from(OLDEST));
+  }
+
+  private static Statement conflicts() {
+    Field<Long> scopeKey = column(OLDEST, CONFLICT.SCOPE_KEY);
+    Field<UUID> workId = column(OLDEST, CONFLICT.WORK_ID);
+    Field<Integer> entry = column(OLDEST, CONFLICT.ENTRY);
+    Table<?> job =
+        WorkViewSql.selectJob(scopeKey, workId)
+            .offset(inline(0)) // prevents flattening into a join
+            .asTable("job");
+    Table<?> outcome =
+        select(OUTCOME.RECORDED_AT, OUTCOME.SOURCE, OUTCOME.REFERENCE, OUTCOME.RESULT)
+            .from(OUTCOME)
+            .where(isJob(OUTCOME, scopeKey, workId))
+            .and(OUTCOME.ENTRY.eq(entry))
+            .offset(inline(0)) // prevents flattening into a join
+            .asTable("reported");
+    return Statement.ofRows(
+        select(entry, column(OLDEST, CONFLICT.KIND))
+            .select(outcome.fields())
+            .select(job.fields())
+            .from(OLDEST, lateral(job), lateral(outcome))
+            .orderBy(workId, entry));
+  }
+
+  private static Statement delete() {
+    CommonTableExpression<?> deleted =
+        name("deleted")
+            .as(
+                deleteFrom(CONFLICT)
+                    .where(isBoundJob(CONFLICT))
+                    .and(CONFLICT.ENTRY.eq(ENTRY))
+                    .and(CONFLICT.KIND.eq(CONFLICT_KIND))
+                    .returning(
+                        CONFLICT.WORK_ID, CONFLICT.KIND, inline(0).as(DISPATCH.LEASE_GENERATION)));
+    Field<String> kind = column(deleted, CONFLICT.KIND);
+    return Statement.ofRows(
+        with(deleted, CommandSql.insertHistory(deleted, kind)).select(kind).from(deleted));
+  }
+
+  public static WorkConflict read(WorkView job, Row row, StoreCipher cipher) {
+    return new Views.WorkConflict(
+        job,
+        row.get(CONFLICT.ENTRY),
+        Enums.of(WorkConflict.Kind.class, row.get(CONFLICT.KIND)),
+        row.get(OUTCOME.RECORDED_AT),
+        row.get(OUTCOME.SOURCE),
+        Optional.ofNullable(row.get(OUTCOME.REFERENCE)),
+        Optional.ofNullable(row.get(OUTCOME.RESULT))
+            .map(
+                bytes ->
+                    cipher.display(
+                        Place.ofResult(
+                            ScopeKey.of(job.scope()), job.contractName(), job.providerKey()),
+                        bytes)));
+  }
+}

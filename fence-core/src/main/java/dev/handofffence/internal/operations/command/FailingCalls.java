@@ -1,0 +1,105 @@
+package dev.handofffence.internal.operations.command;
+
+import static dev.handofffence.generated.Tables.DISPATCH;
+
+import dev.handofffence.Problem;
+import dev.handofffence.internal.command.Command;
+import dev.handofffence.internal.command.CommandSql;
+import dev.handofffence.internal.jdbc.LockTimeouts;
+import dev.handofffence.internal.operations.query.Listing;
+import dev.handofffence.internal.operations.query.OperatorContext;
+import dev.handofffence.internal.operations.query.SearchSql.Candidates;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.FailingCall;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkRevision;
+import dev.handofffence.operator.WorkView;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Lists and retries the completion callbacks and reconcilers that are failing. */
+public record FailingCalls(OperatorContext context) {
+
+  public List<FailingCall> list(WorkFilter filter, int limit) {
+    return Listing.of(context, filter, Candidates.FAILING_CALL, limit).all().stream()
+        .distinct()
+        .collect(Collectors.groupingBy(WorkView::scope))
+        .values()
+        .stream()
+        .flatMap(jobs -> callsOf(jobs).stream())
+        .sorted(
+            Comparator.comparing((FailingCall call) -> call.work().workId().toString()).reversed())
+        .limit(limit)
+        .toList();
+  }
+
+  /** Returns the failing calls of some jobs that belong to one scope. */
+  private List<FailingCall> callsOf(List<WorkView> jobs) {
+    return readCalls(jobs.get(0).scope(), jobs.stream().map(WorkView::workId))
+        .map(row -> FailingCallSql.readCall(jobs.get(CommandSql.TARGETS.indexOf(row)), row));
+  }
+
+  /**
+   * Schedules an immediate retry of the failing calls of the given jobs, in one transaction.
+   * Ignores jobs without a failing call.
+   *
+   * @param preview in a dry run, receives each job that would change, together with the job's
+   *     contract name
+   */
+  CommandResult retry(
+      Command command,
+      String scope,
+      List<WorkRevision> jobs,
+      BiConsumer<WorkRevision, String> preview) {
+    Map<WorkRevision, String> failing = new LinkedHashMap<>();
+    for (Row row : readCalls(scope, jobs.stream().map(WorkRevision::workId))) {
+      failing.put(jobs.get(CommandSql.TARGETS.indexOf(row)), row.get(FailingCallSql.CONTRACT_NAME));
+    }
+    if (context.dryRun()) {
+      failing.forEach(preview);
+      return CommandResult.of(failing.size(), Map.of());
+    }
+    List<UUID> ids = failing.keySet().stream().map(WorkRevision::workId).toList();
+    return LockTimeouts.inTransaction(
+        context.dataSource(), "Retrying calls", tx -> makeDue(tx, command, scope, ids));
+  }
+
+  private static CommandResult makeDue(Connection tx, Command command, String scope, List<UUID> ids)
+      throws SQLException {
+    Results results =
+        command.read(tx, CommandSql.BEGIN.then(CommandSql.READ), command.bindJobs(scope, ids));
+    Map<Problem, Long> refused = new EnumMap<>(Problem.class);
+    Set<UUID> remaining = command.remainingJobs(results, ids, refused);
+    List<UUID> changed =
+        RoundTrip.query(tx, FailingCallSql.RETRY, command.bindJobs(scope, remaining))
+            .map(row -> row.get(DISPATCH.WORK_ID));
+    RoundTrip.execute(tx, CommandSql.RECORD, command.bindJobs(scope, changed));
+    if (changed.size() < remaining.size()) { // the statement skips locked rows
+      refused.put(Problem.COMMAND_IN_PROGRESS, (long) remaining.size() - changed.size());
+    }
+    return CommandResult.of(changed.size(), refused);
+  }
+
+  private Rows readCalls(String scope, Stream<UUID> ids) {
+    // The query uses only the job IDs of the targets, so the command IDs are left empty.
+    List<CommandSql.Target> targets = ids.map(id -> new CommandSql.Target("", id)).toList();
+    Binds binds = CommandSql.TARGETS.bind(OperatorSql.binds(scope), targets);
+    return context.query(OperatorSql.USE_SCOPE, FailingCallSql.CALLS, binds);
+  }
+}

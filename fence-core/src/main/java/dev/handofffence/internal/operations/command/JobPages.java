@@ -1,0 +1,72 @@
+package dev.handofffence.internal.operations.command;
+
+import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.internal.store.OperatorSql.NO_WORK;
+import static dev.handofffence.internal.store.OperatorSql.ROW_LIMIT;
+import static dev.handofffence.internal.store.OperatorSql.WORK_ID;
+
+import dev.handofffence.internal.lifecycle.Job;
+import dev.handofffence.internal.lifecycle.JobKey;
+import dev.handofffence.internal.lifecycle.Jobs;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopeKey;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** Visits the jobs of one scope in pages, in the order of their IDs. */
+public final class JobPages {
+  private static final int PAGE_SIZE = 500;
+
+  private final Statement query;
+  private final String scope;
+  private @Nullable UUID cursor = NO_WORK;
+
+  /**
+   * Starts at the first job.
+   *
+   * @param query a {@link CommandSql#jobPage}
+   */
+  public JobPages(Statement query, String scope) {
+    this.query = query;
+    this.scope = scope;
+  }
+
+  public boolean hasNext() {
+    return cursor != null;
+  }
+
+  /**
+   * Reads the jobs of the next page.
+   *
+   * @param lock whether to lock the jobs, which needs a transaction that meets the conditions of
+   *     {@link Jobs}
+   */
+  public Collection<Job> next(Connection connection, boolean lock) throws SQLException {
+    Binds binds =
+        OperatorSql.binds(scope)
+            .set(WORK_ID, Objects.requireNonNull(cursor))
+            .set(ROW_LIMIT, PAGE_SIZE);
+    List<JobKey> keys =
+        RoundTrip.execute(connection, Script.of(OperatorSql.USE_SCOPE, query), binds)
+            .of(query)
+            .map(row -> JobKey.of(ScopeKey.of(scope), row.get(WORK.WORK_ID)));
+    cursor = keys.size() < PAGE_SIZE ? null : keys.get(keys.size() - 1).workId();
+    if (keys.isEmpty()) {
+      return List.of();
+    }
+    RoundTrip begin =
+        lock
+            ? Jobs.lock(new RoundTrip(), keys)
+            : new RoundTrip().add(Script.of(OperatorSql.USE_SCOPE), binds);
+    return Jobs.found(Jobs.read(begin, keys).send(connection, null)).values();
+  }
+}

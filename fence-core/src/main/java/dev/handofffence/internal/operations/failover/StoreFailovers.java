@@ -1,0 +1,157 @@
+package dev.handofffence.internal.operations.failover;
+
+import static dev.handofffence.generated.Tables.FAILOVER;
+import static dev.handofffence.generated.Tables.FAILOVER_ANSWER;
+import static dev.handofffence.generated.Tables.UNFINISHED_WORK;
+import static dev.handofffence.internal.store.OperatorSql.ROW_COUNT;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.internal.command.Command;
+import dev.handofffence.internal.command.CommandSql;
+import dev.handofffence.internal.jdbc.LockTimeouts;
+import dev.handofffence.internal.lifecycle.Cause;
+import dev.handofffence.internal.lifecycle.Change;
+import dev.handofffence.internal.lifecycle.Job;
+import dev.handofffence.internal.lifecycle.Jobs;
+import dev.handofffence.internal.operations.command.JobPages;
+import dev.handofffence.internal.operations.command.Previews;
+import dev.handofffence.internal.operations.query.OperatorContext;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Enums;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.validation.Arguments;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.Consequence;
+import dev.handofffence.operator.FailoverAdmin;
+import dev.handofffence.operator.FailoverView;
+import dev.handofffence.operator.WorkRevision;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The implementation of {@link FailoverAdmin}. */
+public record StoreFailovers(OperatorContext context) implements FailoverAdmin {
+
+  @Override
+  public List<FailoverView> list() {
+    List<Row> failovers = context.queryStore(FailoverSql.LIST);
+    if (failovers.isEmpty()) {
+      return List.of();
+    }
+    Map<Integer, List<Row>> workers =
+        context.queryStore(FailoverSql.ANSWERS).stream()
+            .collect(Collectors.groupingBy(row -> row.get(FAILOVER_ANSWER.FAILOVER_ID)));
+    return failovers.stream()
+        .<FailoverView>map(
+            row ->
+                StoredFailover.of(
+                    row, workers.getOrDefault(row.get(FAILOVER.FAILOVER_ID), List.of())))
+        .toList();
+  }
+
+  @Override
+  public Optional<FailoverView.Kind> pending() {
+    String kind = context.queryStore(FailoverSql.PENDING).single().get(FailoverSql.PENDING_KIND);
+    return Optional.ofNullable(kind).map(text -> Enums.of(FailoverView.Kind.class, text));
+  }
+
+  @Override
+  public Map<Integer, Long> ambiguousJobs() {
+    Stream<Row> counts = context.queryAllScopes(FailoverSql.COUNT_BY_FAILOVER);
+    return counts.collect(
+        Collectors.toUnmodifiableMap(
+            row -> row.get(UNFINISHED_WORK.FAILOVER_ID), row -> row.get(ROW_COUNT), Long::sum));
+  }
+
+  @Override
+  public void acknowledge(int id, AuditInfo audit) {
+    Binds binds = bindExisting(id, audit);
+    if (!context.dryRun()) {
+      execute(
+          context.command("acknowledge_failover", audit).withArguments("failover=" + id),
+          FailoverSql.ACKNOWLEDGE,
+          binds);
+    }
+  }
+
+  @Override
+  public CommandResult confirmNoDataLoss(int id, AuditInfo audit) {
+    Binds binds = bindExisting(id, audit);
+    Command command = context.command("no_data_loss", audit).withArguments("failover=" + id);
+    if (!context.dryRun()) {
+      // This has no effect if a worker contradicts.
+      execute(command, FailoverSql.CONFIRM_NO_DATA_LOSS, binds);
+    }
+    if (list().stream()
+        .filter(failover -> failover.id() == id && !failover.lossless())
+        .flatMap(failover -> failover.workers().stream())
+        .anyMatch(worker -> worker.answer() == FailoverView.Answer.CONTRADICTS)) {
+      throw new FenceException(Problem.COMMITS_LOST);
+    }
+    Previews preview = new Previews();
+    long cleared = 0;
+    for (String scope : context.ownScopes()) {
+      for (Statement query :
+          List.of(FailoverSql.UNFINISHED_IN_DOUBT, FailoverSql.FINISHED_IN_DOUBT)) {
+        for (JobPages pages = new JobPages(query, scope); pages.hasNext(); ) {
+          Map<WorkRevision, Consequence> jobs = new LinkedHashMap<>();
+          for (Job job : review(scope, pages, command.forHistory())) {
+            WorkRevision work = WorkRevision.of(scope, job.id(), job.revision());
+            job.consequenceOfNoDataLoss(id).ifPresent(consequence -> jobs.put(work, consequence));
+          }
+          cleared += jobs.size();
+          if (context.dryRun() && !jobs.isEmpty()) {
+            preview.add(context, command, scope, jobs);
+          }
+        }
+      }
+    }
+    return CommandResult.of(cleared, Map.of()).withPreview(preview.build());
+  }
+
+  /** Reviews the next page of jobs in a transaction, and returns the jobs as they were. */
+  private Collection<Job> review(String scope, JobPages pages, Change.Audit history) {
+    return LockTimeouts.inTransaction(
+        context.dataSource(),
+        "Reviewing jobs after a failover",
+        transaction -> {
+          if (context.dryRun()) {
+            return pages.next(transaction, /* lock= */ false);
+          }
+          Script begin = CommandSql.BEGIN.then(CommandSql.LOCK_SCOPE);
+          RoundTrip.execute(transaction, begin, OperatorSql.binds(scope));
+          Collection<Job> jobs = pages.next(transaction, /* lock= */ true);
+          Jobs.write(
+              transaction,
+              jobs.stream().map(job -> Jobs.change(job, new Cause.Review(), history)).toList());
+          return jobs;
+        });
+  }
+
+  /** Binds the parameters of a failover command, or throws if the failover does not exist. */
+  private Binds bindExisting(int id, AuditInfo audit) {
+    if (list().stream().noneMatch(failover -> failover.id() == id)) {
+      throw Arguments.invalid(
+          "failover " + id + " does not exist; list the failovers to find its ID");
+    }
+    return new Binds()
+        .set(FailoverSql.ID, id)
+        .set(CommandSql.ACTOR, context.withDefaults(audit).actor().orElseThrow())
+        .set(CommandSql.REASON, audit.reason());
+  }
+
+  private void execute(Command command, Statement change, Binds binds) {
+    command.execute(
+        context.dataSource(), null, Script.of(CommandSql.REQUIRE_DURABLE_COMMIT, change), binds);
+  }
+}

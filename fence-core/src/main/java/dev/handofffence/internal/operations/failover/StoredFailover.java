@@ -1,0 +1,124 @@
+package dev.handofffence.internal.operations.failover;
+
+import static dev.handofffence.generated.Tables.FAILOVER;
+import static dev.handofffence.generated.Tables.FAILOVER_ANSWER;
+
+import dev.handofffence.internal.lifecycle.Losses;
+import dev.handofffence.internal.operations.view.Views;
+import dev.handofffence.internal.sql.Enums;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.operator.FailoverView;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** The implementation of {@link FailoverView}. */
+record StoredFailover(
+    int id,
+    Instant detectedAt,
+    Kind kind,
+    boolean sendsIntact,
+    boolean lossless,
+    List<WorkerAnswer> workers,
+    boolean synchronous,
+    Optional<Instant> acknowledgedAt,
+    Optional<String> actor,
+    Optional<String> reason)
+    implements FailoverView {
+
+  private static final int MAX_NAMES = 5;
+
+  /** Converts a row of {@code failover} and its rows of {@code failover_answer}. */
+  static StoredFailover of(Row row, List<Row> answers) {
+    return new StoredFailover(
+        row.get(FAILOVER.FAILOVER_ID),
+        row.get(FAILOVER.DETECTED_AT),
+        Enums.of(Kind.class, row.get(FAILOVER.KIND)),
+        row.get(FAILOVER.SENDS_INTACT),
+        row.get(FAILOVER.LOSSLESS),
+        answers.stream().map(StoredFailover::answerOf).toList(),
+        row.get(FAILOVER.SYNCHRONOUS),
+        Optional.ofNullable(row.get(FAILOVER.ACKNOWLEDGED_AT)),
+        Optional.ofNullable(row.get(FAILOVER.ACTOR)),
+        Optional.ofNullable(row.get(FAILOVER.REASON)));
+  }
+
+  private static WorkerAnswer answerOf(Row row) {
+    return new Views.WorkerAnswer(
+        row.get(FAILOVER_ANSWER.WORKER_ID),
+        row.get(FAILOVER_ANSWER.DISPLAY_NAME),
+        Optional.ofNullable(row.get(FAILOVER_ANSWER.COMMITTED_AT)),
+        Optional.ofNullable(row.get(FAILOVER_ANSWER.CONFIRMS))
+            .map(confirms -> confirms ? Answer.CONFIRMS : Answer.CONTRADICTS)
+            .orElse(Answer.NONE));
+  }
+
+  @Override
+  public Optional<Instant> replayPeriodEndsAt() {
+    return sendsIntact ? Optional.empty() : Optional.of(detectedAt.plus(Losses.MIN_REPLAY_PERIOD));
+  }
+
+  @Override
+  public List<String> evidence() {
+    List<String> sentences = new ArrayList<>();
+    sentences.add(
+        sendsIntact
+            ? "No send was lost, so jobs that never ran continue."
+            : "Sends may have been lost, so jobs that could have run are ambiguous.");
+    sentences.add(answers());
+    if (lossless) {
+      sentences.add("No commit was lost: " + reason.orElse(""));
+    } else if (!with(Answer.CONTRADICTS).isEmpty()) {
+      sentences.add(
+          "Commits were lost. Repeat the enqueues and cancellations that are missing, and acknowledge the failover.");
+    } else {
+      sentences.add(whyNotLossless());
+      sentences.add(
+          "Unless you have proof that this server has every commit of the former one, treat commits as lost."
+              + " Finding no lost commit is not proof.");
+    }
+    replayPeriodEndsAt()
+        .map(
+            end ->
+                "New jobs may need an operator until %s, even if the failover is acknowledged earlier."
+                    .formatted(end.truncatedTo(ChronoUnit.SECONDS)))
+        .ifPresent(sentences::add);
+    return List.copyOf(sentences);
+  }
+
+  private String answers() {
+    if (workers.isEmpty()) {
+      return "No worker was registered, so none can confirm.";
+    }
+    return "Workers that confirm that their commits survived: %d of %d."
+            .formatted(with(Answer.CONFIRMS).size(), workers.size())
+        + names(" Missing a commit: ", with(Answer.CONTRADICTS))
+        + names(" No answer: ", with(Answer.NONE));
+  }
+
+  private String whyNotLossless() {
+    if (kind != Kind.PROMOTION) {
+      return "Workers can confirm only a promotion.";
+    }
+    return synchronous
+        ? "Synchronous replication is declared, but that counts only once a worker confirms."
+        : "Synchronous replication is not declared, so enqueues and cancellations may be missing.";
+  }
+
+  private List<WorkerAnswer> with(Answer answer) {
+    return workers.stream().filter(worker -> worker.answer() == answer).toList();
+  }
+
+  private static String names(String label, List<WorkerAnswer> named) {
+    String rest = named.size() > MAX_NAMES ? " and " + (named.size() - MAX_NAMES) + " more" : "";
+    return named.isEmpty()
+        ? ""
+        : named.stream()
+            .limit(MAX_NAMES)
+            .map(WorkerAnswer::name)
+            .collect(Collectors.joining(", ", label, rest + "."));
+  }
+}

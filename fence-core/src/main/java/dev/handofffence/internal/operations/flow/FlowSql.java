@@ -1,0 +1,216 @@
+package dev.handofffence.internal.operations.flow;
+
+import static dev.handofffence.generated.Tables.ALL_PAUSES;
+import static dev.handofffence.generated.Tables.CONTRACT;
+import static dev.handofffence.generated.Tables.CURRENT_WAIT;
+import static dev.handofffence.generated.Tables.LIST_PROVIDERS;
+import static dev.handofffence.generated.Tables.PAUSE;
+import static dev.handofffence.generated.Tables.PROVIDER_CONTRACT;
+import static dev.handofffence.generated.Tables.PROVIDER_STATE;
+import static dev.handofffence.internal.sql.JooqCompat.exists;
+import static dev.handofffence.internal.store.OperatorSql.NOW;
+import static dev.handofffence.internal.store.OperatorSql.SCOPE_KEY;
+import static org.jooq.impl.DSL.deleteFrom;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.insertInto;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.selectOne;
+import static org.jooq.impl.DSL.update;
+
+import dev.handofffence.Limit;
+import dev.handofffence.generated.Routines;
+import dev.handofffence.generated.routines.AddDefaultProvider;
+import dev.handofffence.internal.command.CommandSql;
+import dev.handofffence.internal.operations.view.Views;
+import dev.handofffence.internal.sql.Enums;
+import dev.handofffence.internal.sql.FunctionCall;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.operator.FlowTarget;
+import dev.handofffence.operator.FlowWait;
+import dev.handofffence.operator.PauseView;
+import dev.handofffence.operator.ProviderView;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.Param;
+import org.jooq.impl.SQLDataType;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and changes flow control settings: pauses, and operator overrides of a provider's rate and
+ * concurrency limits. The scripts that write return a row if they changed anything.
+ *
+ * <p>The target of a command consists of a provider name, a contract name and a scope key. An empty
+ * name or the scope key 0 means "any".
+ */
+final class FlowSql {
+
+  static final Param<String> PROVIDER_NAME = param("provider", SQLDataType.CLOB);
+  static final Param<String> CONTRACT_NAME = param("contract", SQLDataType.CLOB);
+  static final LimitSql LIMIT = LimitSql.named("limit");
+
+  private static final Condition IS_STATE_OF_TARGET =
+      PROVIDER_STATE.SCOPE_KEY.eq(SCOPE_KEY).and(PROVIDER_STATE.PROVIDER.eq(PROVIDER_NAME));
+  private static final Condition IS_PAUSE_OF_TARGET =
+      PAUSE
+          .SCOPE_KEY
+          .eq(SCOPE_KEY)
+          .and(PAUSE.PROVIDER.eq(PROVIDER_NAME))
+          .and(PAUSE.CONTRACT_NAME.eq(CONTRACT_NAME));
+  private static final Condition HAS_OPEN_CIRCUIT_OR_HOLD =
+      PROVIDER_STATE.OPEN_UNTIL.isNotNull().or(PROVIDER_STATE.HELD_UNTIL.gt(NOW));
+  private static final Condition PROVIDER_EXISTS =
+      exists(
+          selectOne().from(PROVIDER_CONTRACT).where(PROVIDER_CONTRACT.PROVIDER.eq(PROVIDER_NAME)));
+
+  /**
+   * Returns a row if the target is valid. A valid target names an existing provider or contract,
+   * names only a scope, or is already paused. If a contract declares no provider, the contract's
+   * name is accepted as a provider name.
+   */
+  static final Statement FIND_TARGET =
+      Statement.ofRows(
+          selectOne()
+              .where(
+                  PROVIDER_EXISTS
+                      .or(contractExists(PROVIDER_NAME).andNot(hasProvider(PROVIDER_NAME)))
+                      .or(contractExists(CONTRACT_NAME))
+                      .or(hasProvider(CONTRACT_NAME))
+                      .or(PROVIDER_NAME.concat(CONTRACT_NAME).eq(inline("")))
+                      .or(exists(selectOne().from(PAUSE).where(IS_PAUSE_OF_TARGET)))));
+
+  /**
+   * Blocks new claims, waits for the transactions that are currently claiming jobs, and runs {@link
+   * #FIND_TARGET}. Every later claim sees this transaction's changes.
+   */
+  static final Script LOCK =
+      Script.of(
+          Statement.of(select(StoreSql.LIMIT_IDLE_TIME)),
+          StoreSql.lockExclusively(Routines.claimLockKey()),
+          StoreSql.lockExclusively(Routines.providerLockKey(PROVIDER_NAME)),
+          FIND_TARGET);
+
+  static final Script ADD_PAUSE =
+      Script.of(
+          Statement.ofRows(
+              insertInto(PAUSE)
+                  .set(PAUSE.SCOPE_KEY, SCOPE_KEY)
+                  .set(PAUSE.PROVIDER, PROVIDER_NAME)
+                  .set(PAUSE.CONTRACT_NAME, CONTRACT_NAME)
+                  .set(PAUSE.ACTOR, CommandSql.ACTOR)
+                  .set(PAUSE.REASON, CommandSql.REASON)
+                  .onConflictDoNothing()
+                  .returningResult(PAUSE.SCOPE_KEY)));
+
+  /** Removes the pause. For a provider, also closes its circuit breaker and ends its hold. */
+  static final Script RESUME =
+      Script.of(
+          Statement.ofRows(
+              deleteFrom(PAUSE).where(IS_PAUSE_OF_TARGET).returningResult(PAUSE.SCOPE_KEY)),
+          Statement.ofRows(
+              update(PROVIDER_STATE)
+                  .set(PROVIDER_STATE.HELD_UNTIL, inline(null, PROVIDER_STATE.HELD_UNTIL))
+                  .set(PROVIDER_STATE.OPEN_UNTIL, inline(null, PROVIDER_STATE.OPEN_UNTIL))
+                  .set(PROVIDER_STATE.FAILURES, inline(0))
+                  .set(PROVIDER_STATE.PROBES, inline(0))
+                  .set(PROVIDER_STATE.SWITCHED_AT, NOW)
+                  .where(IS_STATE_OF_TARGET)
+                  .and(HAS_OPEN_CIRCUIT_OR_HOLD)
+                  .returningResult(PROVIDER_STATE.SCOPE_KEY)));
+
+  static final Script OVERRIDE_LIMIT =
+      Script.of(
+          Statement.of(
+              select(
+                      new FunctionCall(new AddDefaultProvider())
+                          .set(AddDefaultProvider.OF_CONTRACT, PROVIDER_NAME)
+                          .build())
+                  .where(PROVIDER_EXISTS.not())),
+          Statement.of(
+              insertInto(PROVIDER_STATE)
+                  .set(PROVIDER_STATE.SCOPE_KEY, SCOPE_KEY)
+                  .set(PROVIDER_STATE.PROVIDER, PROVIDER_NAME)
+                  .onConflictDoNothing()),
+          Statement.ofRows(
+              update(PROVIDER_STATE)
+                  .set(PROVIDER_STATE.CONCURRENCY, LIMIT.concurrency())
+                  .set(PROVIDER_STATE.RATE, LIMIT.rate())
+                  .set(PROVIDER_STATE.PERIOD, LIMIT.period())
+                  .where(IS_STATE_OF_TARGET)
+                  .returningResult(PROVIDER_STATE.SCOPE_KEY)));
+
+  static final Script RESET_LIMIT =
+      Script.of(
+          Statement.ofRows(
+              update(PROVIDER_STATE)
+                  .set(PROVIDER_STATE.CONCURRENCY, inline(null, PROVIDER_STATE.CONCURRENCY))
+                  .set(PROVIDER_STATE.RATE, inline(null, PROVIDER_STATE.RATE))
+                  .set(PROVIDER_STATE.PERIOD, inline(null, PROVIDER_STATE.PERIOD))
+                  .where(IS_STATE_OF_TARGET)
+                  .and(PROVIDER_STATE.RATE.isNotNull())
+                  .returningResult(PROVIDER_STATE.SCOPE_KEY)));
+
+  static final Statement PAUSES =
+      Statement.ofRows(select(ALL_PAUSES.fields()).from(ALL_PAUSES).orderBy(ALL_PAUSES.PAUSED_AT));
+  static final Statement PROVIDERS =
+      Statement.ofRows(select(LIST_PROVIDERS.fields()).from(LIST_PROVIDERS.call()));
+
+  /** Reads why flow control currently delays the jobs of one contract in one scope. */
+  static final Statement WAIT =
+      Statement.ofRows(
+          select(CURRENT_WAIT.fields()).from(CURRENT_WAIT.call(CONTRACT_NAME, SCOPE_KEY)));
+
+  private FlowSql() {}
+
+  private static Condition contractExists(Field<String> contract) {
+    return exists(selectOne().from(CONTRACT).where(CONTRACT.NAME.eq(contract)));
+  }
+
+  private static Condition hasProvider(Field<String> contract) {
+    return exists(
+        selectOne().from(PROVIDER_CONTRACT).where(PROVIDER_CONTRACT.CONTRACT_NAME.eq(contract)));
+  }
+
+  static PauseView pause(Row row) {
+    return new Views.PauseView(
+        FlowTarget.of(
+            Optional.ofNullable(row.get(ALL_PAUSES.PROVIDER)),
+            Optional.ofNullable(row.get(ALL_PAUSES.CONTRACT_NAME)),
+            Optional.ofNullable(row.get(ALL_PAUSES.SCOPE_ID))),
+        row.get(ALL_PAUSES.PAUSED_AT),
+        row.get(ALL_PAUSES.ACTOR),
+        row.get(ALL_PAUSES.REASON));
+  }
+
+  static ProviderView provider(Row row) {
+    int concurrency = row.get(LIST_PROVIDERS.CONCURRENCY);
+    int rate = row.get(LIST_PROVIDERS.RATE);
+    Limit limit = concurrency == 0 ? Limit.none() : Limit.concurrency(concurrency);
+    return new Views.ProviderView(
+        FlowTarget.of(
+            Optional.of(row.get(LIST_PROVIDERS.PROVIDER)),
+            Optional.empty(),
+            Optional.ofNullable(row.get(LIST_PROVIDERS.SCOPE_ID))),
+        List.of(row.get(LIST_PROVIDERS.CONTRACTS)),
+        rate == 0 ? limit : limit.andRate(rate, row.get(LIST_PROVIDERS.PERIOD)),
+        row.get(LIST_PROVIDERS.OVERRIDDEN),
+        row.get(LIST_PROVIDERS.RUNNING),
+        waiting(row.get(LIST_PROVIDERS.REASON), row.get(LIST_PROVIDERS.UNTIL)));
+  }
+
+  static Optional<FlowWait> waiting(Row row) {
+    return waiting(row.get(CURRENT_WAIT.REASON), row.get(CURRENT_WAIT.UNTIL));
+  }
+
+  private static Optional<FlowWait> waiting(@Nullable String reason, @Nullable Instant until) {
+    return Optional.ofNullable(reason)
+        .map(text -> Enums.of(FlowWait.Reason.class, text))
+        .map(cause -> new Views.FlowWait(cause, Optional.ofNullable(until)));
+  }
+}

@@ -1,0 +1,85 @@
+package dev.handofffence.internal.operations.query;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.internal.validation.Arguments;
+import dev.handofffence.operator.AuditEntry;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Passes the history of a period to a consumer, one page at a time. */
+public record HistoryExport(
+    OperatorContext context, Instant from, Instant to, Consumer<AuditEntry> consumer) {
+
+  /** The scope key of the rows that belong to no scope. */
+  private static final long NO_SCOPE = 0;
+
+  public HistoryExport {
+    from = Arguments.startTime("from", from);
+    to = Arguments.startTime("to", to);
+    Arguments.period(from, to);
+    Objects.requireNonNull(consumer, "consumer");
+  }
+
+  public void exportStore() {
+    context.verifyStore();
+    Binds binds = binds(NO_SCOPE);
+    context.query(HistoryExportSql.STORE_EVENTS, binds).forEach(row -> emit(row, null));
+    exportCommandsAndForeignOperations(binds, null);
+    context.allScopes().forEach(scope -> export(scope.scope()));
+  }
+
+  public void exportScope(String scope) {
+    context.verifyStore();
+    context.requireNotMoved(scope);
+    if (context.allScopes().stream().noneMatch(each -> each.scope().equals(scope))) {
+      throw new FenceException(Problem.SCOPE_NOT_FOUND);
+    }
+    export(scope);
+  }
+
+  private void export(String scope) {
+    Binds binds = binds(ScopeKey.of(scope));
+    exportCommandsAndForeignOperations(binds, scope);
+    exportPages(HistoryExportSql.JOB_EVENTS, binds, OperatorSql.NO_WORK.toString(), scope);
+  }
+
+  private void exportCommandsAndForeignOperations(Binds binds, @Nullable String scope) {
+    exportPages(HistoryExportSql.COMMANDS, binds, "", scope);
+    exportPages(HistoryExportSql.FOREIGN_OPERATIONS, binds, OperatorSql.NO_WORK.toString(), scope);
+  }
+
+  private void exportPages(
+      Statement query, Binds binds, String firstCursor, @Nullable String scope) {
+    for (String cursor = firstCursor; cursor != null; ) {
+      Rows page =
+          context.query(OperatorSql.USE_SCOPE, query, binds.set(HistoryExportSql.AFTER, cursor));
+      cursor = null;
+      for (Row row : page) {
+        emit(row, scope);
+        if (row.get(HistoryExportSql.POSITION) == HistoryExportSql.PAGE_SIZE) {
+          cursor = row.get(HistoryExportSql.CURSOR);
+        }
+      }
+    }
+  }
+
+  private void emit(Row row, @Nullable String scope) {
+    HistoryExportSql.entry(row, scope).ifPresent(consumer);
+  }
+
+  private Binds binds(long scopeKey) {
+    return new Binds()
+        .set(OperatorSql.SCOPE_KEY, scopeKey)
+        .set(HistoryExportSql.FROM, from)
+        .set(HistoryExportSql.TO, to);
+  }
+}

@@ -1,0 +1,198 @@
+package dev.handofffence.internal.operations.query;
+
+import dev.handofffence.internal.operations.query.Search.Page;
+import dev.handofffence.internal.operations.query.SearchSql.Candidates;
+import dev.handofffence.internal.operations.query.SearchSql.Location;
+import dev.handofffence.internal.operations.view.Views;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.validation.Arguments;
+import dev.handofffence.operator.SearchResult;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.WorkView;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lists the jobs that match a filter, newest first. It chooses the cheapest source of candidates,
+ * and reads that source in pages of growing size.
+ */
+public final class Listing {
+
+  /** The number of candidates after which {@link #next} stops. */
+  private static final int SCAN_LIMIT = 20_000;
+
+  /** The limit is lower if each of several scopes is read, since each may supply this many. */
+  private static final int MULTI_SCOPE_SCAN_LIMIT = 2_000;
+
+  private static final int MAX_PAGE_SIZE = 4_000;
+
+  /** The maximum number of jobs to find by key prefix. The index has them in the wrong order. */
+  private static final int MAX_PREFIX_MATCHES = 500;
+
+  /** The order of PostgreSQL, which differs from that of {@link UUID#compareTo}. */
+  private static final Comparator<UUID> ID_ORDER = Comparator.comparing(UUID::toString);
+
+  private interface Source {
+
+    /** Returns the matches among the next {@code size} candidates with an ID below the cursor. */
+    Page read(UUID cursor, int size);
+  }
+
+  private final OperatorContext context;
+  private final WorkFilter filter;
+  private final int limit;
+  private int scanLimit = SCAN_LIMIT;
+  private final Source source;
+
+  private Listing(OperatorContext context, WorkFilter filter, Candidates defaults, int limit) {
+    this.context = context;
+    this.filter = filter;
+    this.limit = limit;
+    this.source = source(candidates(defaults));
+  }
+
+  /** Creates a listing of up to {@code limit} jobs. {@link Search#of} explains {@code defaults}. */
+  public static Listing of(
+      OperatorContext context, WorkFilter filter, Candidates defaults, int limit) {
+    Arguments.between("limit", limit, 1, OperatorContext.MAX_ROWS);
+    if (filter.jobs().isPresent()) {
+      throw Arguments.invalid("WorkFilter.exactly() applies only to commands");
+    }
+    context.verifyStore();
+    return new Listing(context, filter, defaults, limit);
+  }
+
+  /** Searches until there are enough matches or no more candidates. */
+  public List<WorkView> all() {
+    return search(Search.FIRST_CURSOR, Long.MAX_VALUE).jobs();
+  }
+
+  /** Like {@link #all}, but starts at a cursor and examines a limited number of candidates. */
+  public SearchResult next(@Nullable UUID before) {
+    return search(Objects.requireNonNullElse(before, Search.FIRST_CURSOR), scanLimit);
+  }
+
+  private SearchResult search(UUID start, long maxCandidates) {
+    List<WorkView> found = new ArrayList<>();
+    UUID cursor = start;
+    long remaining = maxCandidates;
+    int size = limit + 1; // the extra candidate shows whether the search is complete
+    while (cursor != null && remaining > 0 && found.size() < limit) {
+      Page page = source.read(cursor, size);
+      page.matches().stream()
+          .sorted(Comparator.comparing(WorkView::workId, ID_ORDER).reversed())
+          .forEach(found::add);
+      cursor = page.next();
+      remaining -= size;
+      size = (int) Math.min(Math.min(4 * size, MAX_PAGE_SIZE), remaining);
+    }
+    return found.size() > limit
+        ? new Views.SearchResult(
+            found.subList(0, limit), Optional.of(found.get(limit - 1).workId()))
+        : new Views.SearchResult(found, Optional.ofNullable(cursor));
+  }
+
+  private Candidates candidates(Candidates defaults) {
+    // These sets include jobs in every state, which a bulk command must not even consider.
+    boolean mayUseIndex = defaults == Candidates.ALL && !filter.namesJobs();
+    if (mayUseIndex && filter.reference().isPresent()) {
+      return Candidates.BY_REFERENCE;
+    } else if (mayUseIndex
+        && SearchSql.needsLabels(filter)
+        && !context.verifyStore().cipher().isPartlyEncrypted()) {
+      // The index finds only one stored form of a value.
+      return Candidates.BY_LABEL;
+    }
+    Candidates candidates = Search.candidates(filter, defaults);
+    boolean isRetrying = filter.status().equals(Optional.of(WorkStatus.RETRYING));
+    return candidates == Candidates.UNFINISHED && isRetrying ? Candidates.RETRYING : candidates;
+  }
+
+  private Source source(Candidates candidates) {
+    boolean isLargeSet = candidates == Candidates.ALL || candidates == Candidates.SUCCEEDED;
+    if (isLargeSet && filter.keyPrefix().isPresent()) {
+      filter.scope().ifPresent(context::requireNotMoved);
+      List<Location> jobs = LocateSql.withKeyPrefix(context, filter, MAX_PREFIX_MATCHES + 1);
+      if (jobs.size() <= MAX_PREFIX_MATCHES) {
+        return (cursor, size) -> examine(newest(jobs, cursor, size), size);
+      }
+    }
+    if (filter.scope().isPresent()) {
+      return inScopes(context.scopeKeys(filter), candidates);
+    } else if (candidates == Candidates.FAILING_CALL) {
+      Rows scopes = context.query(CountSql.FAILING_SCOPES, new Binds());
+      return inScopes(scopes.map(row -> row.get(CountSql.SCOPE_KEY)), candidates);
+    }
+    Candidates located = isLargeSet ? Candidates.ALL : candidates;
+    if (!LocateSql.supports(located)) {
+      return inScopes(context.scopeKeys(filter), candidates);
+    }
+    Source everywhere =
+        (cursor, size) -> examine(LocateSql.locate(context, filter, located, cursor, size), size);
+    // The indexes of a few scopes are faster to read, because they are ordered for every state.
+    return filter.namesJobs() || (isLargeSet && filter.contract().isPresent())
+        ? everywhere
+        : LocateSql.fewScopes(context)
+            .map(scopes -> inScopes(context.withoutMoved(scopes), candidates))
+            .orElse(everywhere);
+  }
+
+  private static List<Location> newest(List<Location> jobs, UUID cursor, int size) {
+    return jobs.stream()
+        .filter(job -> ID_ORDER.compare(job.workId(), cursor) < 0)
+        .sorted(Comparator.comparing(Location::workId, ID_ORDER).reversed())
+        .limit(size)
+        .toList();
+  }
+
+  /** Reads a page from each batch of scopes, and keeps the range of IDs that all pages cover. */
+  private Source inScopes(List<Long> scopes, Candidates candidates) {
+    scanLimit = scopes.size() > 1 ? MULTI_SCOPE_SCAN_LIMIT : SCAN_LIMIT;
+    Search search = new Search(context, filter, scopes, candidates);
+    return (cursor, size) -> {
+      List<Page> pages =
+          OperatorContext.batches(scopes, OperatorContext.SCOPES_PER_QUERY).stream()
+              .map(batch -> search.read(batch, cursor, size))
+              .toList();
+      UUID next =
+          pages.stream().map(Page::next).filter(Objects::nonNull).max(ID_ORDER).orElse(null);
+      return new Page(
+          pages.stream()
+              .flatMap(page -> page.matches().stream())
+              .filter(job -> next == null || ID_ORDER.compare(job.workId(), next) >= 0)
+              .toList(),
+          next);
+    };
+  }
+
+  /** Applies the filter to a page of candidates, which are sorted newest first. */
+  private Page examine(List<Location> jobs, int size) {
+    Map<Long, List<Location>> byScope =
+        jobs.stream().collect(Collectors.groupingBy(Location::scopeKey));
+    List<WorkView> matches = new ArrayList<>();
+    for (List<Long> scopes :
+        OperatorContext.batches(
+            context.withoutMoved(List.copyOf(byScope.keySet())),
+            OperatorContext.SCOPES_PER_QUERY)) {
+      List<Location> batch =
+          scopes.stream()
+              .flatMap(scope -> byScope.getOrDefault(scope, List.of()).stream())
+              .toList();
+      Binds binds = SearchSql.binds(context, filter).set(SearchSql.PAGE_SIZE, batch.size() + 1);
+      SearchSql.LOCATIONS.bind(binds, batch);
+      List<Row> rows = context.queryScopes(scopes, SearchSql.query(Candidates.LOCATED), binds);
+      matches.addAll(Search.matches(context, filter, rows));
+    }
+    return new Page(matches, jobs.size() == size ? jobs.get(size - 1).workId() : null);
+  }
+}

@@ -1,0 +1,208 @@
+package dev.handofffence.internal.operations.query;
+
+import static dev.handofffence.generated.Tables.ALL_SCOPES;
+import static dev.handofffence.internal.store.OperatorSql.BATCH_SCOPE_KEYS;
+import static dev.handofffence.internal.store.OperatorSql.ROW_LIMIT;
+import static dev.handofffence.internal.store.OperatorSql.SCOPE_ID;
+
+import dev.handofffence.Encryption;
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.internal.command.Command;
+import dev.handofffence.internal.jdbc.AutocommitConnection;
+import dev.handofffence.internal.lifecycle.Answer;
+import dev.handofffence.internal.lifecycle.AnswerSql;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.ActiveStore;
+import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.internal.store.StoreCipher;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.ScopeState;
+import dev.handofffence.operator.ScopeView;
+import dev.handofffence.operator.WorkFilter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings and database access that all operator calls share.
+ *
+ * @param listener receives the running total after each batch of a bulk command
+ */
+public record OperatorContext(
+    DataSource dataSource,
+    boolean dryRun,
+    Consumer<CommandResult> listener,
+    @Nullable Encryption keys) {
+
+  /** The maximum size of a list or a page. */
+  public static final int MAX_ROWS = 1_000;
+
+  /**
+   * The maximum number of scopes in one query. Row-level security compares each row with every
+   * scope in the batch, so a larger batch would be slow.
+   */
+  static final int SCOPES_PER_QUERY = 100;
+
+  /** Returns the store identity, or throws if the schema is incompatible. */
+  public StoreIdentity verifyStore() {
+    return ActiveStore.find(dataSource, null, null, cipher());
+  }
+
+  /** Returns a cipher for reading. To write, use that of {@link #verifyStore}. */
+  public StoreCipher cipher() {
+    return new StoreCipher(keys);
+  }
+
+  /** Fills in the default actor and command ID. */
+  public AuditInfo withDefaults(AuditInfo audit) {
+    return audit
+        .actor(audit.actor().orElseGet(this::currentRole))
+        .commandId(audit.commandId().orElseGet(() -> UUID.randomUUID().toString()));
+  }
+
+  private String currentRole() {
+    return AutocommitConnection.withAnyIsolation(
+        dataSource,
+        "Reading the current role",
+        connection -> connection.getMetaData().getUserName());
+  }
+
+  public List<ScopeView> allScopes() {
+    List<ScopeView> all = new ArrayList<>();
+    List<ScopeView> page;
+    do {
+      String after = all.isEmpty() ? "" : all.get(all.size() - 1).scope();
+      page = scopesAfter(after, MAX_ROWS);
+      all.addAll(page);
+    } while (page.size() == MAX_ROWS);
+    return all;
+  }
+
+  /** Returns the next scopes in the order of their names. */
+  public List<ScopeView> scopesAfter(String name, int limit) {
+    return query(ScopeListSql.LIST, new Binds().set(SCOPE_ID, name).set(ROW_LIMIT, limit))
+        .map(ScopeListSql::view);
+  }
+
+  /** Returns the names of the scopes that have not moved. */
+  public List<String> ownScopes() {
+    return allScopes().stream()
+        .filter(view -> view.state() != ScopeState.MOVED)
+        .map(ScopeView::scope)
+        .toList();
+  }
+
+  /**
+   * Returns the keys of the filter's scope or jobs, or of {@link #ownScopes} if the filter has
+   * neither.
+   *
+   * @throws FenceException DUR428 if the filter's scope has moved
+   */
+  List<Long> scopeKeys(WorkFilter filter) {
+    if (filter.jobs().isPresent()) { // the command itself refuses a moved scope
+      return filter.jobs().get().stream().map(job -> ScopeKey.of(job.scope())).distinct().toList();
+    }
+    filter.scope().ifPresent(this::requireNotMoved);
+    return filter.scope().map(List::of).orElseGet(this::ownScopes).stream()
+        .map(ScopeKey::of)
+        .toList();
+  }
+
+  /** Removes the keys of moved scopes. */
+  List<Long> withoutMoved(List<Long> scopeKeys) {
+    if (scopeKeys.isEmpty()) {
+      return scopeKeys;
+    }
+    Binds binds = new Binds().set(BATCH_SCOPE_KEYS, scopeKeys.toArray(Long[]::new));
+    List<Long> moved = query(ScopeListSql.MOVED, binds).map(row -> row.get(ALL_SCOPES.SCOPE_KEY));
+    return scopeKeys.stream().filter(key -> !moved.contains(key)).toList();
+  }
+
+  /** Throws DUR428 if the scope has moved. */
+  public void requireNotMoved(String scope) {
+    if (withoutMoved(List.of(ScopeKey.of(scope))).isEmpty()) {
+      throw new FenceException(Problem.SCOPE_MOVED);
+    }
+  }
+
+  /** Splits a list into consecutive parts of at most the given size. */
+  public static <T> List<List<T>> batches(List<T> list, int size) {
+    return IntStream.iterate(0, from -> from < list.size(), from -> from + size)
+        .mapToObj(from -> list.subList(from, Math.min(from + size, list.size())))
+        .toList();
+  }
+
+  /** Returns {@link AnswerSql#read} for the rows. Usually that needs no query. */
+  Map<UUID, Answer> answers(List<Row> rows) {
+    return rows.stream().noneMatch(AnswerSql::isInDoubt)
+        ? Map.of()
+        : AutocommitConnection.withAnyIsolation(
+            dataSource, "An operator query", connection -> AnswerSql.read(connection, rows));
+  }
+
+  public Results query(Script script, Binds binds) {
+    return AutocommitConnection.withAnyIsolation(
+        dataSource,
+        "An operator query",
+        connection -> RoundTrip.execute(connection, script, binds));
+  }
+
+  public Rows query(Statement query, Binds binds) {
+    return query(Script.of(query), binds).of(query);
+  }
+
+  /**
+   * Runs a query after a statement that makes the required scopes visible to row-level security.
+   */
+  public Rows query(Statement useScopes, Statement query, Binds binds) {
+    return query(Script.of(useScopes, query), binds).of(query);
+  }
+
+  /**
+   * Verifies the store and runs a query that has no parameters, except for an optional row limit.
+   */
+  public Rows queryStore(Statement query) {
+    verifyStore();
+    return query(query, new Binds().set(ROW_LIMIT, MAX_ROWS));
+  }
+
+  /** Runs a query once for each batch of scopes, and returns all rows. */
+  public List<Row> queryScopes(List<Long> scopeKeys, Statement query, Binds binds) {
+    List<Row> rows = new ArrayList<>();
+    for (List<Long> batch : batches(scopeKeys, SCOPES_PER_QUERY)) {
+      binds.set(BATCH_SCOPE_KEYS, batch.toArray(Long[]::new));
+      rows.addAll(query(OperatorSql.USE_SCOPE_BATCH, query, binds));
+    }
+    return rows;
+  }
+
+  /**
+   * Verifies the store and runs a query for all scopes. The scope keys must be the query's only
+   * parameter.
+   */
+  public Stream<Row> queryAllScopes(Statement query) {
+    verifyStore();
+    return queryScopes(scopeKeys(WorkFilter.all()), query, new Binds()).stream();
+  }
+
+  /** Verifies the store and creates the identity of a command that has no arguments. */
+  public Command command(String kind, AuditInfo audit) {
+    return new Command(verifyStore(), kind, withDefaults(audit), "", "");
+  }
+}

@@ -1,0 +1,155 @@
+package dev.handofffence.internal.operations.query;
+
+import dev.handofffence.Effect;
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.WorkState;
+import dev.handofffence.internal.operations.query.SearchSql.Candidates;
+import dev.handofffence.internal.operations.query.SearchSql.Location;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkRevision;
+import dev.handofffence.operator.WorkView;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Pages through the jobs that match a filter. The search starts with the newest job, so jobs that
+ * are enqueued in the meantime cannot prolong the search.
+ *
+ * @param scopeKeys the scopes to search
+ * @param candidates the set of jobs to which the filter is applied
+ */
+public record Search(
+    OperatorContext context, WorkFilter filter, List<Long> scopeKeys, Candidates candidates) {
+
+  private static final int COMMAND_PAGE_SIZE = 500;
+
+  /** The cursor of the first page. PostgreSQL sorts it after every job ID. */
+  static final UUID FIRST_CURSOR = new UUID(-1, -1);
+
+  /** The matches in a page of candidates, and the cursor of the next page if there is one. */
+  record Page(List<WorkView> matches, @Nullable UUID next) {
+
+    /** Returns each match once. A page of failing calls has a job once for each of its calls. */
+    List<WorkRevision> revisions() {
+      return matches.stream().map(Search::toRevision).distinct().toList();
+    }
+  }
+
+  /**
+   * Creates a search. It examines the set of jobs given by {@code defaults}, unless the filter's
+   * ID, key or state identifies a more specific set.
+   */
+  public static Search of(OperatorContext context, WorkFilter filter, Candidates defaults) {
+    Candidates candidates = candidates(filter, defaults);
+    return new Search(context, filter, scopeKeys(context, filter, candidates), candidates);
+  }
+
+  /** Returns the scopes that may have a match. An ID or key avoids a visit to every scope. */
+  private static List<Long> scopeKeys(
+      OperatorContext context, WorkFilter filter, Candidates candidates) {
+    if (filter.scope().isEmpty()
+        && (candidates == Candidates.BY_ID || candidates == Candidates.BY_KEY)) {
+      List<Location> found =
+          LocateSql.locate(context, filter, candidates, FIRST_CURSOR, OperatorContext.MAX_ROWS);
+      if (found.size() < OperatorContext.MAX_ROWS) {
+        return context.withoutMoved(found.stream().map(Location::scopeKey).distinct().toList());
+      }
+    }
+    return context.scopeKeys(filter);
+  }
+
+  static Candidates candidates(WorkFilter filter, Candidates defaults) {
+    if (filter.workId().isPresent()) {
+      return Candidates.BY_ID;
+    } else if (filter.key().isPresent()) {
+      return Candidates.BY_KEY;
+    } else if (defaults == Candidates.FAILING_CALL) {
+      return defaults;
+    } else if (filter.effect().orElse(Effect.YES) != Effect.YES
+        && filter.state().orElse(WorkState.SUCCEEDED) == WorkState.SUCCEEDED) {
+      return Candidates.UNCONFIRMED;
+    } else if (filter.state().isEmpty()) {
+      return defaults;
+    }
+    return switch (filter.state().get()) {
+      case READY -> Candidates.UNFINISHED;
+      case LEASED -> Candidates.LEASED;
+      case PENDING, SUSPENDED -> Candidates.SUSPENDED;
+      case FAILED, CANCELED -> Candidates.FAILED_OR_CANCELED;
+      case SUCCEEDED -> Candidates.SUCCEEDED;
+    };
+  }
+
+  /** Passes all matches to the consumer, one page at a time. */
+  public void forEachPage(Consumer<List<WorkRevision>> consumer) {
+    if (filter.jobs().isPresent()) {
+      consumer.accept(filter.jobs().get());
+      return;
+    }
+    for (List<Long> scopes : OperatorContext.batches(scopeKeys, OperatorContext.SCOPES_PER_QUERY)) {
+      Page first = read(scopes, FIRST_CURSOR, COMMAND_PAGE_SIZE);
+      if (first.next == null) {
+        consumer.accept(first.revisions());
+        continue;
+      }
+      // Start over, because a large result is faster to read one scope at a time.
+      for (Long scope : scopes) {
+        for (UUID cursor = FIRST_CURSOR; cursor != null; ) {
+          Page page = read(List.of(scope), cursor, COMMAND_PAGE_SIZE);
+          consumer.accept(page.revisions());
+          cursor = page.next;
+        }
+      }
+    }
+  }
+
+  /** Returns the only match, if any. Throws DUR132 with the given message if several jobs match. */
+  public List<WorkRevision> atMostOne(String message) {
+    List<WorkRevision> matches = new ArrayList<>();
+    forEachPage(
+        page -> {
+          matches.addAll(page);
+          if (matches.size() > 1) {
+            throw new FenceException(Problem.SEVERAL_JOBS_MATCH, message);
+          }
+        });
+    return matches;
+  }
+
+  Page read(List<Long> scopes, UUID cursor, int size) {
+    Binds binds =
+        SearchSql.binds(context, filter)
+            .set(SearchSql.BEFORE, cursor)
+            .set(SearchSql.PAGE_SIZE, size);
+    List<Row> matches = new ArrayList<>();
+    UUID next = null;
+    for (Row row : context.queryScopes(scopes, SearchSql.query(candidates), binds)) {
+      if (Boolean.TRUE.equals(row.get(SearchSql.MATCHES))) {
+        matches.add(row);
+      }
+      if (row.get(SearchSql.POSITION) == size) {
+        next = row.get(SearchSql.ID);
+      }
+    }
+    return new Page(matches(context, filter, matches), next);
+  }
+
+  /**
+   * Converts the rows that a query has matched, and applies the filter to their current effects.
+   */
+  static List<WorkView> matches(OperatorContext context, WorkFilter filter, List<Row> rows) {
+    return WorkViewSql.views(context, rows).stream()
+        .filter(job -> job.effect() == filter.effect().orElse(job.effect()))
+        .toList();
+  }
+
+  static WorkRevision toRevision(WorkView work) {
+    return WorkRevision.of(work.scope(), work.workId(), work.revision());
+  }
+}

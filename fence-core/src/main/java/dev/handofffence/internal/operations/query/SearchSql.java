@@ -1,0 +1,403 @@
+package dev.handofffence.internal.operations.query;
+
+import static dev.handofffence.generated.Tables.CONTRACT;
+import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
+import static dev.handofffence.generated.Tables.FAILING_CALL;
+import static dev.handofffence.generated.Tables.FINISHED_WORK;
+import static dev.handofffence.generated.Tables.LABEL;
+import static dev.handofffence.generated.Tables.OUTCOME;
+import static dev.handofffence.generated.Tables.PERMIT;
+import static dev.handofffence.generated.Tables.SCOPE;
+import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.generated.Tables.WORK_STATE;
+import static dev.handofffence.internal.sql.Columns.column;
+import static dev.handofffence.internal.sql.Columns.named;
+import static dev.handofffence.internal.sql.Columns.sameColumn;
+import static dev.handofffence.internal.store.OperatorSql.BATCH_SCOPES;
+import static dev.handofffence.internal.store.OperatorSql.BATCH_SCOPE_KEY;
+import static dev.handofffence.internal.store.OperatorSql.BATCH_SCOPE_KEYS;
+import static dev.handofffence.internal.store.OperatorSql.NO_WORK;
+import static dev.handofffence.internal.store.OperatorSql.SCOPE_ID;
+import static dev.handofffence.internal.store.OperatorSql.WORK_ID;
+import static org.jooq.impl.DSL.any;
+import static org.jooq.impl.DSL.condition;
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.lateral;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.row;
+import static org.jooq.impl.DSL.rowNumber;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.selectDistinct;
+import static org.jooq.impl.DSL.selectOne;
+import static org.jooq.impl.DSL.table;
+import static org.jooq.impl.DSL.trueCondition;
+
+import dev.handofffence.generated.enums.DispatchState;
+import dev.handofffence.generated.enums.PermitState;
+import dev.handofffence.internal.sql.ArrayColumn;
+import dev.handofffence.internal.sql.ArrayTable;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Conditions;
+import dev.handofffence.internal.sql.Enums;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.sql.Times;
+import dev.handofffence.internal.store.LookupSql;
+import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.StoreCipher;
+import dev.handofffence.operator.WorkFilter;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.Param;
+import org.jooq.Record2;
+import org.jooq.Select;
+import org.jooq.Table;
+import org.jooq.impl.SQLDataType;
+
+/**
+ * Finds jobs in a batch of scopes, newest first. Each query reads one page of jobs (the candidates)
+ * from an index and then applies the {@link WorkFilter} to them. This limits the cost of a query
+ * even if few jobs match.
+ *
+ * <p>Some conditions are wrapped in IS TRUE, which keeps the planner from choosing an index for
+ * them.
+ */
+public final class SearchSql {
+
+  static final Param<String> KEY = param("key", SQLDataType.VARCHAR);
+  static final Param<String> KEY_PREFIX = param("key_prefix", SQLDataType.VARCHAR);
+  private static final Param<String> STATUS = param("status", SQLDataType.VARCHAR);
+  private static final Param<String> STATE = param("state", SQLDataType.VARCHAR);
+  static final Param<String> CONTRACT_NAME = param("contract", SQLDataType.VARCHAR);
+  private static final Param<String> EFFECT = param("effect", SQLDataType.VARCHAR);
+  private static final Param<String> CODE = param("code", SQLDataType.VARCHAR);
+  private static final Param<Double> SINCE = param("since", SQLDataType.DOUBLE);
+
+  static final Param<String> REFERENCE = param("reference", SQLDataType.VARCHAR);
+
+  /**
+   * A label that a job must have. The name {@link #ANY} matches every name.
+   *
+   * @param value the form in which the value is stored now
+   * @param earlierValue the form that it may still have while the store is being encrypted
+   */
+  private record Label(String name, String value, String earlierValue) {
+    static Label of(String name, String value, StoreCipher cipher) {
+      String searchable = cipher.searchable(value);
+      return new Label(name, searchable, cipher.isPartlyEncrypted() ? value : searchable);
+    }
+  }
+
+  private static final ArrayColumn<Label, String> LABEL_NAMES =
+      ArrayColumn.of("wanted", "name", SQLDataType.VARCHAR, Label::name);
+  private static final ArrayColumn<Label, String> LABEL_VALUES =
+      ArrayColumn.of("wanted", "value", SQLDataType.VARCHAR, Label::value);
+  private static final ArrayColumn<Label, String> EARLIER_VALUES =
+      ArrayColumn.of("wanted", "earlier_value", SQLDataType.VARCHAR, Label::earlierValue);
+  private static final ArrayTable<Label> LABELS =
+      new ArrayTable<>(List.of(LABEL_NAMES, LABEL_VALUES, EARLIER_VALUES));
+
+  /** The value of the filter's first label, which selects the candidates. */
+  static final Param<String> FIRST_LABEL = param("first_label", SQLDataType.VARCHAR);
+
+  /** A set of jobs that can be read from an index. A search applies its filter to one such set. */
+  public enum Candidates {
+    BY_KEY,
+    /** The jobs that {@link LocateSql} has found. */
+    LOCATED,
+    /** The job whose ID or provider key equals the UUID in the filter. */
+    BY_ID,
+    /** The jobs that have the value of the filter's first label, under any name. */
+    BY_LABEL,
+    BY_REFERENCE,
+    UNFINISHED,
+    /** The ready jobs that have been claimed or delayed before. */
+    RETRYING,
+    /** The suspended and pending jobs. */
+    SUSPENDED,
+    LEASED,
+    FAILED_OR_CANCELED,
+    SUCCEEDED,
+    NOT_SUCCEEDED,
+    /** Like {@link #NOT_SUCCEEDED}, and the succeeded jobs whose effect is disputed. */
+    UNCONFIRMED,
+    /** The jobs with a failing completion callback or reconciler. */
+    FAILING_CALL,
+    ALL
+  }
+
+  /** The primary key of a job. */
+  record Location(long scopeKey, UUID workId) {}
+
+  private static final ArrayColumn<Location, Long> LOCATED_SCOPE =
+      ArrayColumn.of("located", "scope_key", SQLDataType.BIGINT, Location::scopeKey);
+  private static final ArrayColumn<Location, UUID> LOCATED_ID =
+      ArrayColumn.of("located", "work_id", SQLDataType.UUID, Location::workId);
+
+  /** The candidates of {@link Candidates#LOCATED}. */
+  static final ArrayTable<Location> LOCATIONS =
+      new ArrayTable<>(List.of(LOCATED_SCOPE, LOCATED_ID));
+
+  /** The predicate of {@code dispatch_retrying_idx}. */
+  static final Condition MAY_BE_RETRYING = condition(DISPATCH_QUEUE.MAY_BE_RETRYING);
+
+  /** The bind value that stands for an unset filter condition. Bind values cannot be null. */
+  static final String ANY = "";
+
+  /** The cursor: a page contains only jobs with a lower ID. Job IDs increase with time. */
+  static final Param<UUID> BEFORE = param("before", SQLDataType.UUID);
+
+  /** The number of candidates that one query examines. */
+  static final Param<Integer> PAGE_SIZE = param("page_size", SQLDataType.INTEGER);
+
+  static final Field<UUID> ID = named("id", SQLDataType.UUID);
+
+  /** The position of a candidate in its page, starting at 1. */
+  static final Field<Integer> POSITION = named("number", SQLDataType.INTEGER);
+
+  /** Whether a candidate matches the filter. */
+  static final Field<Boolean> MATCHES = named("matches", SQLDataType.BOOLEAN);
+
+  private static final Map<Candidates, Statement> QUERIES =
+      Stream.of(Candidates.values()).collect(Collectors.toMap(set -> set, SearchSql::page));
+
+  private SearchSql() {}
+
+  /**
+   * Returns the query that reads the matches in one page of candidates. The query also returns the
+   * last candidate of a full page, even if that job does not match, because its ID is the next
+   * cursor.
+   */
+  static Statement query(Candidates candidates) {
+    return Objects.requireNonNull(QUERIES.get(candidates));
+  }
+
+  /** Selects the scope keys and job IDs of the candidates. */
+  private static Select<Record2<Long, UUID>> keysOf(Candidates candidates) {
+    return switch (candidates) {
+      case BY_KEY -> byKey();
+      case LOCATED -> select(LOCATED_SCOPE.field(), LOCATED_ID.field()).from(LOCATIONS.table());
+      case RETRYING -> newestPerScope(DISPATCH_QUEUE, MAY_BE_RETRYING);
+      case BY_ID -> newestPerScope(WORK, WORK.WORK_ID.eq(WORK_ID)).union(byProviderKey());
+      case BY_LABEL -> byLabel();
+      case BY_REFERENCE -> byReference(PERMIT).union(byReference(OUTCOME));
+      case UNFINISHED -> newestPerScope(DISPATCH, trueCondition());
+      case SUSPENDED ->
+          newestPerScope(DISPATCH, DISPATCH.STATE.eq(inline(DispatchState.suspended)));
+      case LEASED -> leased();
+      case FAILED_OR_CANCELED ->
+          newestPerScope(WORK, WORK.FINAL_STATE.isNotNull().and(WORK.PAYLOAD.isNotNull()));
+      case SUCCEEDED -> newestPerScope(PERMIT, PERMIT.STATE.eq(inline(PermitState.applied)));
+      case NOT_SUCCEEDED ->
+          keysOf(Candidates.UNFINISHED).unionAll(keysOf(Candidates.FAILED_OR_CANCELED));
+      case UNCONFIRMED ->
+          keysOf(Candidates.UNFINISHED)
+              .unionAll(newestPerScope(FINISHED_WORK, condition(FINISHED_WORK.UNSUCCESSFUL)));
+      case FAILING_CALL -> newestPerScope(FAILING_CALL, trueCondition());
+      case ALL -> keysOf(Candidates.NOT_SUCCEEDED).unionAll(keysOf(Candidates.SUCCEEDED));
+    };
+  }
+
+  static boolean needsLabels(WorkFilter filter) {
+    return !filter.labels().isEmpty() || filter.labelValue().isPresent();
+  }
+
+  static Binds binds(OperatorContext context, WorkFilter filter) {
+    List<Label> labels = new ArrayList<>();
+    if (needsLabels(filter)) {
+      StoreCipher cipher = context.verifyStore().cipher();
+      filter.labels().forEach((name, value) -> labels.add(Label.of(name, value, cipher)));
+      filter.labelValue().ifPresent(value -> labels.add(Label.of(ANY, value, cipher)));
+    }
+    return LABELS
+        .bind(new Binds(), labels)
+        .set(FIRST_LABEL, labels.isEmpty() ? ANY : labels.get(0).value())
+        .set(REFERENCE, filter.reference().orElse(ANY))
+        .set(SCOPE_ID, filter.scope().orElse(ANY))
+        .set(KEY, filter.key().orElse(ANY))
+        .set(KEY_PREFIX, filter.keyPrefix().orElse(ANY))
+        .set(STATUS, filter.status().map(Enums::text).orElse(ANY))
+        .set(WORK_ID, filter.workId().orElse(NO_WORK))
+        .set(STATE, filter.state().map(Enums::text).orElse(ANY))
+        .set(CONTRACT_NAME, filter.contract().orElse(ANY))
+        .set(CODE, filter.code().orElse(ANY))
+        .set(EFFECT, filter.effect().map(Enums::text).orElse(ANY))
+        .set(SINCE, filter.since().orElse(Instant.EPOCH).toEpochMilli() / 1000.0);
+  }
+
+  private static Statement page(Candidates set) {
+    Field<Long> scopeKey = named("scope_key", SQLDataType.BIGINT);
+    Table<?> candidates = keysOf(set).asTable("source", scopeKey.getName(), ID.getName());
+    Field<UUID> id = column(candidates, ID);
+    Table<?> examined =
+        select(column(candidates, scopeKey), id, rowNumber().over().orderBy(id.desc()).as(POSITION))
+            .from(candidates)
+            .orderBy(id.desc())
+            .limit(PAGE_SIZE)
+            .asTable("examined");
+    Table<?> job =
+        WorkViewSql.selectJob(column(examined, scopeKey), column(examined, ID))
+            .offset(inline(0)) // prevents flattening into a join
+            .asTable("job");
+    Condition matches =
+        matches(job)
+            .and(hasLabels(column(examined, scopeKey), column(examined, ID)))
+            .and(hasReference(column(examined, scopeKey), column(examined, ID)));
+    return Statement.ofRows(
+        select(column(examined, ID), column(examined, POSITION), field(matches).as(MATCHES))
+            .select(WorkViewSql.COLUMNS.stream().map(each -> column(job, each)).toList())
+            .from(examined)
+            .leftJoin(lateral(job))
+            .on(trueCondition())
+            .where(matches)
+            .or(column(examined, POSITION).eq(PAGE_SIZE))
+            .orderBy(column(examined, ID).desc()));
+  }
+
+  private static Condition matches(Table<?> job) {
+    return matchesIfSet(STATE, column(job, WORK_STATE.STATE))
+        .and(matchesIfSet(STATUS, column(job, WORK_STATE.STATUS)))
+        .and(
+            condition(
+                "pg_catalog.starts_with({0}, {1})",
+                column(job, WORK_STATE.IDEMPOTENCY_KEY), KEY_PREFIX))
+        .and(matchesIfSet(SCOPE_ID, column(job, SCOPE.SCOPE_ID)))
+        .and(matchesIfSet(CONTRACT_NAME, column(job, CONTRACT.NAME)))
+        .and(
+            CODE.eq(inline(ANY))
+                .or(column(job, WORK_STATE.CODE).eq(CODE))
+                .or(
+                    column(job, WORK_STATE.REASON)
+                        .isNotNull()
+                        .and(column(job, WORK_STATE.ATTEMPT_CODE).eq(CODE))))
+        .and(
+            matchesIfSet(EFFECT, column(job, WORK_STATE.EFFECT))
+                // Search.matches() decides once it has the current answer.
+                .or(column(job, WORK_STATE.EFFECT).eq(inline("unknown")))
+                .or(column(job, LookupSql.HAS_PENDING_FAILOVER)))
+        .and(column(job, WorkViewSql.CHANGED_AT).ge(Times.since1970(SINCE)));
+  }
+
+  private static Condition hasLabels(Field<Long> scopeKey, Field<UUID> workId) {
+    Condition isWanted =
+        Conditions.isTrue(LABEL.VALUE.in(LABEL_VALUES.field(), EARLIER_VALUES.field()))
+            .and(Conditions.isTrue(LABEL_NAMES.field().in(inline(ANY), LABEL.NAME)));
+    var missing =
+        selectOne().from(LABELS.table()).where(hasRow(LABEL, scopeKey, workId, isWanted).not());
+    return field(missing.limit(inline(1))).isNull();
+  }
+
+  private static Condition hasReference(Field<Long> scopeKey, Field<UUID> workId) {
+    return REFERENCE
+        .eq(inline(ANY))
+        .or(hasRow(PERMIT, scopeKey, workId, Conditions.isTrue(PERMIT.REFERENCE.eq(REFERENCE))))
+        .or(hasRow(OUTCOME, scopeKey, workId, Conditions.isTrue(OUTCOME.REFERENCE.eq(REFERENCE))));
+  }
+
+  private static Condition hasRow(
+      Table<?> table, Field<Long> scopeKey, Field<UUID> workId, Condition filter) {
+    return Conditions.findsRow(
+        selectOne().from(table).where(OperatorSql.isJob(table, scopeKey, workId)).and(filter));
+  }
+
+  private static Condition matchesIfSet(Param<String> criterion, Field<String> column) {
+    return criterion.eq(inline(ANY)).or(column.eq(criterion));
+  }
+
+  /**
+   * Selects the jobs with the filter's key. Ordering by key makes the planner use the key index.
+   */
+  private static Select<Record2<Long, UUID>> byKey() {
+    Table<?> keys =
+        select(WORK.WORK_ID)
+            .from(WORK)
+            .where(WORK.SCOPE_KEY.eq(BATCH_SCOPE_KEY))
+            .and(WORK.IDEMPOTENCY_KEY.between(KEY, KEY))
+            .orderBy(WORK.IDEMPOTENCY_KEY.desc())
+            .limit(inline(OperatorContext.MAX_ROWS))
+            .asTable("keys");
+    Field<UUID> id = column(keys, WORK.WORK_ID);
+    return select(BATCH_SCOPE_KEY, id).from(BATCH_SCOPES, lateral(keys)).where(id.lt(BEFORE));
+  }
+
+  /** Selects a job once, even if several of its labels have the value. */
+  private static Select<Record2<Long, UUID>> byLabel() {
+    Table<?> newest =
+        selectDistinct(LABEL.VALUE, LABEL.SCOPE_KEY, LABEL.WORK_ID)
+            .from(LABEL)
+            // A plain condition on the scope would let the planner scan it with the primary key.
+            .where(LABEL.VALUE.ge(FIRST_LABEL))
+            .and(
+                row(LABEL.VALUE, LABEL.SCOPE_KEY, LABEL.WORK_ID)
+                    .lt(FIRST_LABEL, BATCH_SCOPE_KEY, BEFORE))
+            .orderBy(LABEL.VALUE.desc(), LABEL.SCOPE_KEY.desc(), LABEL.WORK_ID.desc())
+            .limit(PAGE_SIZE)
+            .asTable("newest");
+    return select(BATCH_SCOPE_KEY, column(newest, LABEL.WORK_ID))
+        .from(BATCH_SCOPES, lateral(newest))
+        .where(column(newest, LABEL.SCOPE_KEY).eq(BATCH_SCOPE_KEY));
+  }
+
+  private static Select<Record2<Long, UUID>> byReference(Table<?> table) {
+    Field<Long> scopeKey = sameColumn(table, WORK.SCOPE_KEY);
+    Field<UUID> id = sameColumn(table, WORK.WORK_ID);
+    Table<?> found =
+        select(scopeKey, id)
+            .from(table)
+            .where(sameColumn(table, PERMIT.REFERENCE).eq(REFERENCE))
+            .and(Conditions.isTrue(scopeKey.eq(any(BATCH_SCOPE_KEYS))))
+            .and(Conditions.isTrue(id.lt(BEFORE)))
+            .offset(
+                inline(
+                    0)) // keeps the planner from scanning the primary key, whose order would suit
+            // UNION
+            .asTable("referenced");
+    return select(column(found, scopeKey), column(found, id)).from(found);
+  }
+
+  private static Select<Record2<Long, UUID>> byProviderKey() {
+    return select(WORK.SCOPE_KEY, WORK.WORK_ID)
+        .from(WORK)
+        .where(WORK.PROVIDER_KEY.eq(WORK_ID))
+        .and(Conditions.isTrue(WORK.SCOPE_KEY.eq(any(BATCH_SCOPE_KEYS))))
+        .and(Conditions.isTrue(WORK.WORK_ID.lt(BEFORE)));
+  }
+
+  /**
+   * Selects the leased jobs. The query scans the small index of leases instead of the backlog of
+   * each scope.
+   */
+  private static Select<Record2<Long, UUID>> leased() {
+    return select(DISPATCH.SCOPE_KEY, DISPATCH.WORK_ID)
+        .from(DISPATCH)
+        .where(DISPATCH.STATE.eq(inline(DispatchState.leased)))
+        .and(Conditions.isTrue(DISPATCH.SCOPE_KEY.eq(any(BATCH_SCOPE_KEYS))))
+        .and(Conditions.isTrue(DISPATCH.WORK_ID.lt(BEFORE)))
+        .orderBy(DISPATCH.WORK_ID.desc())
+        .limit(PAGE_SIZE);
+  }
+
+  /** Selects the newest candidates, with one index scan per scope. */
+  private static Select<Record2<Long, UUID>> newestPerScope(Table<?> table, Condition condition) {
+    Field<UUID> id = sameColumn(table, WORK.WORK_ID);
+    Table<?> newest =
+        select(id)
+            .from(table)
+            .where(sameColumn(table, WORK.SCOPE_KEY).eq(BATCH_SCOPE_KEY))
+            .and(id.lt(BEFORE))
+            .and(condition)
+            .orderBy(id.desc())
+            .limit(PAGE_SIZE)
+            .asTable("newest");
+    return select(BATCH_SCOPE_KEY, column(newest, id)).from(BATCH_SCOPES, lateral(newest));
+  }
+}

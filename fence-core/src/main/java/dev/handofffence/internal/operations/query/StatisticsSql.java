@@ -1,0 +1,262 @@
+package dev.handofffence.internal.operations.query;
+
+import static dev.handofffence.generated.Tables.ATTEMPT_ROLLUP;
+import static dev.handofffence.generated.Tables.BACKLOG_SAMPLE;
+import static dev.handofffence.generated.Tables.CONTRACT;
+import static dev.handofffence.generated.Tables.LAST_PURGE;
+import static dev.handofffence.generated.Tables.RECENT_COUNTS;
+import static org.jooq.impl.DSL.arrayAgg;
+import static org.jooq.impl.DSL.arrayGet;
+import static org.jooq.impl.DSL.coalesce;
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.max;
+import static org.jooq.impl.DSL.min;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.selectDistinct;
+import static org.jooq.impl.DSL.sum;
+
+import dev.handofffence.internal.operations.view.Views;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.SessionSettings;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.sql.Times;
+import dev.handofffence.operator.ErrorGroup;
+import dev.handofffence.operator.WorkCount;
+import dev.handofffence.operator.WorkStatistics;
+import dev.handofffence.operator.WorkStatistics.Bucket;
+import dev.handofffence.operator.WorkStatistics.Period;
+import dev.handofffence.operator.WorkStatus;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Predicate;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.Param;
+import org.jooq.impl.SQLDataType;
+
+/**
+ * Reads the data for {@link WorkStatistics}. Workers store it in time buckets: attempt counts in
+ * {@code attempt_rollup}, and backlog sizes in {@code backlog_sample}.
+ */
+public final class StatisticsSql {
+
+  /** The contract name that selects all contracts. */
+  public static final String ALL_CONTRACTS = "";
+
+  private static final int MAX_CAUSES = 100;
+
+  private static final Param<Integer> BUCKET_MINUTES = param("minutes", SQLDataType.INTEGER);
+  private static final Param<Integer> PERIOD_SECONDS = param("period_seconds", SQLDataType.INTEGER);
+  private static final Param<String> NAME = param("contract", SQLDataType.VARCHAR);
+
+  private static final Field<Instant> NOW = SessionSettings.function("now", SQLDataType.INSTANT);
+  private static final Field<Instant> READ_AT = NOW.as("read_at");
+  private static final Field<Instant> PURGED_AT =
+      select(LAST_PURGE.COMPLETED_AT).from(LAST_PURGE).asField("purged_at");
+  private static final Field<Instant> FIVE_MINUTES_AGO = Times.plusSeconds(NOW, inline(-300));
+  private static final Condition IS_SELECTED =
+      ATTEMPT_ROLLUP
+          .MINUTES
+          .eq(BUCKET_MINUTES)
+          .and(ATTEMPT_ROLLUP.BUCKET.gt(Times.plusSeconds(NOW, PERIOD_SECONDS.neg())))
+          .and(NAME.in(inline(ALL_CONTRACTS), ATTEMPT_ROLLUP.CONTRACT_NAME));
+  private static final Condition IS_DECLINED = isKind("declined");
+
+  private static final Field<Long> SUCCEEDED =
+      total(ATTEMPT_ROLLUP.ATTEMPTS, isKind("succeeded")).as("succeeded");
+  private static final Field<Long> ERRORS =
+      total(ATTEMPT_ROLLUP.ATTEMPTS, isKind("error")).as("errors");
+  private static final Field<Long> DECLINED =
+      total(ATTEMPT_ROLLUP.ATTEMPTS, IS_DECLINED).as("declined");
+  private static final Field<Long> JOBS =
+      total(BACKLOG_SAMPLE.JOBS, BACKLOG_SAMPLE.CONTRACT_NAME.eq(NAME)).as("backlog");
+  private static final Field<Instant> FIRST_SEEN = min(ATTEMPT_ROLLUP.FIRST_AT).as("first_seen");
+  private static final Field<Instant> LAST_SEEN = max(ATTEMPT_ROLLUP.LAST_AT).as("last_seen");
+  private static final Field<UUID> LATEST_JOB =
+      arrayGet(
+              arrayAgg(ATTEMPT_ROLLUP.LATEST_WORK_ID).orderBy(ATTEMPT_ROLLUP.LAST_AT.desc()),
+              inline(1))
+          .coerce(SQLDataType.UUID)
+          .as("latest");
+
+  private static final Statement CLOCK = Statement.ofRows(select(READ_AT, PURGED_AT));
+  private static final Statement CONTRACTS =
+      Statement.ofRows(selectDistinct(CONTRACT.NAME).from(CONTRACT).orderBy(CONTRACT.NAME));
+  private static final Statement ATTEMPTS =
+      Statement.ofRows(
+          select(ATTEMPT_ROLLUP.BUCKET, SUCCEEDED, ERRORS, DECLINED)
+              .from(ATTEMPT_ROLLUP)
+              .where(IS_SELECTED)
+              .groupBy(ATTEMPT_ROLLUP.BUCKET));
+  private static final Statement BACKLOG = samples(BACKLOG_SAMPLE.MINUTES.eq(BUCKET_MINUTES));
+  private static final Statement RECENT_BACKLOG =
+      samples(BACKLOG_SAMPLE.MINUTES.eq(inline(1)).and(BACKLOG_SAMPLE.BUCKET.gt(FIVE_MINUTES_AGO)));
+  private static final Statement CAUSES = causes();
+
+  public static final Script READ =
+      Script.of(CLOCK, CONTRACTS, ATTEMPTS, BACKLOG, RECENT_BACKLOG, CAUSES, CountSql.RECENT);
+
+  private StatisticsSql() {}
+
+  /**
+   * The length and number of the buckets in a period. The values must match {@code
+   * durable.current_bucket}.
+   */
+  private record Resolution(int minutes, int buckets) {
+
+    static Resolution of(Period period) {
+      return switch (period) {
+        case HOUR -> new Resolution(1, 60);
+        case DAY -> new Resolution(30, 48);
+      };
+    }
+
+    int seconds() {
+      return minutes * 60;
+    }
+  }
+
+  public static Binds binds(Period period, String contract) {
+    Resolution resolution = Resolution.of(period);
+    return new Binds()
+        .set(BUCKET_MINUTES, resolution.minutes)
+        .set(PERIOD_SECONDS, resolution.seconds() * resolution.buckets)
+        .set(NAME, contract);
+  }
+
+  public static WorkStatistics read(Results results, Period period, String contract) {
+    Rows counts = results.of(CountSql.RECENT);
+    Predicate<String> isSelected = name -> contract.equals(ALL_CONTRACTS) || contract.equals(name);
+    Instant now = results.of(CLOCK).single().get(READ_AT);
+    List<WorkCount> jobs =
+        CountSql.jobs(counts.stream(), RECENT_COUNTS).stream()
+            .filter(count -> isSelected.test(count.contract()))
+            .toList();
+    return new Views.WorkStatistics(
+        now,
+        buckets(results, Resolution.of(period), now),
+        results.of(CAUSES).map(StatisticsSql::cause),
+        counts.get(0).get(RECENT_COUNTS.COUNTED_AT),
+        jobs,
+        CountSql.calls(counts.stream(), RECENT_COUNTS).stream()
+            .filter(count -> isSelected.test(count.contract()))
+            .toList(),
+        startOfTrend(results.of(RECENT_BACKLOG).map(row -> row.get(JOBS)), jobs),
+        results.of(CONTRACTS).map(row -> row.get(CONTRACT.NAME)),
+        Optional.ofNullable(results.of(CLOCK).single().get(PURGED_AT)));
+  }
+
+  /**
+   * Returns the sample from which the backlog has moved in its current direction. The newest sample
+   * is used only if there is no other, because it may be seconds old.
+   */
+  private static Optional<Long> startOfTrend(List<Long> samples, List<WorkCount> jobs) {
+    if (samples.isEmpty()) {
+      return Optional.empty();
+    }
+    long backlog =
+        jobs.stream()
+            .filter(
+                count ->
+                    count.status() == WorkStatus.QUEUED || count.status() == WorkStatus.RETRYING)
+            .mapToLong(WorkCount::count)
+            .sum();
+    int start = Math.max(0, samples.size() - 2);
+    int direction = Long.compare(backlog, samples.get(start));
+    while (start > 0 && Long.compare(samples.get(start), samples.get(start - 1)) == direction) {
+      start--;
+    }
+    return Optional.of(samples.get(start));
+  }
+
+  private static List<Bucket> buckets(Results results, Resolution resolution, Instant now) {
+    Map<Instant, Row> attempts = new HashMap<>();
+    results.of(ATTEMPTS).forEach(row -> attempts.put(row.get(ATTEMPT_ROLLUP.BUCKET), row));
+    Map<Instant, Long> samples = new HashMap<>();
+    results.of(BACKLOG).forEach(row -> samples.put(row.get(BACKLOG_SAMPLE.BUCKET), row.get(JOBS)));
+
+    List<Bucket> buckets = new ArrayList<>();
+    long current = now.getEpochSecond() / resolution.seconds();
+    for (long index = current - resolution.buckets + 1; index <= current; index++) {
+      Instant start = Instant.ofEpochSecond(index * resolution.seconds());
+      Optional<Long> backlog = Optional.ofNullable(samples.get(start));
+      Row row = attempts.get(start);
+      buckets.add(
+          row == null
+              ? new Views.WorkStatistics.Bucket(start, 0, 0, 0, backlog)
+              : new Views.WorkStatistics.Bucket(
+                  start, row.get(SUCCEEDED), row.get(ERRORS), row.get(DECLINED), backlog));
+    }
+    return buckets;
+  }
+
+  private static ErrorGroup cause(Row row) {
+    return new Views.ErrorGroup(
+        row.get(ATTEMPT_ROLLUP.CONTRACT_NAME),
+        row.get(ATTEMPT_ROLLUP.CODE),
+        Optional.of(row.get(ATTEMPT_ROLLUP.EXCEPTION_CLASS)).filter(name -> !name.isEmpty()),
+        row.get(DECLINED) > 0,
+        row.get(ERRORS) + row.get(DECLINED),
+        row.get(FIRST_SEEN),
+        row.get(LAST_SEEN),
+        row.get(LATEST_JOB));
+  }
+
+  /**
+   * Groups the unsuccessful attempts by contract, kind (error or declined), code and exception
+   * class. The groups are sorted as {@link WorkStatistics#errors} describes.
+   */
+  private static Statement causes() {
+    List<Field<?>> cause =
+        List.of(
+            ATTEMPT_ROLLUP.CONTRACT_NAME,
+            ATTEMPT_ROLLUP.KIND,
+            ATTEMPT_ROLLUP.CODE,
+            ATTEMPT_ROLLUP.EXCEPTION_CLASS);
+    return Statement.ofRows(
+        select(cause)
+            .select(ERRORS, DECLINED, FIRST_SEEN, LAST_SEEN, LATEST_JOB)
+            .from(ATTEMPT_ROLLUP)
+            .where(IS_SELECTED)
+            .andNot(isKind("succeeded"))
+            .groupBy(cause)
+            .orderBy(
+                field(IS_DECLINED),
+                field(max(ATTEMPT_ROLLUP.LAST_AT).lt(FIVE_MINUTES_AGO)),
+                sum(ATTEMPT_ROLLUP.ATTEMPTS).desc(),
+                FIRST_SEEN)
+            .limit(inline(MAX_CAUSES)));
+  }
+
+  /**
+   * Selects the backlog size for each bucket in which a worker measured it. If a bucket has no row
+   * for the selected contract, that contract's backlog in the bucket is zero.
+   */
+  private static Statement samples(Condition condition) {
+    return Statement.ofRows(
+        select(BACKLOG_SAMPLE.BUCKET, JOBS)
+            .from(BACKLOG_SAMPLE)
+            .where(condition)
+            .groupBy(BACKLOG_SAMPLE.BUCKET)
+            .orderBy(BACKLOG_SAMPLE.BUCKET));
+  }
+
+  private static Condition isKind(String kind) {
+    return ATTEMPT_ROLLUP.KIND.eq(inline(kind));
+  }
+
+  private static Field<Long> total(Field<Long> value, Condition condition) {
+    return coalesce(sum(value).filterWhere(condition).cast(SQLDataType.BIGINT), inline(0L));
+  }
+}

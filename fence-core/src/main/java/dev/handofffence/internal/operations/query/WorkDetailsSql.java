@@ -1,0 +1,232 @@
+package dev.handofffence.internal.operations.query;
+
+import static dev.handofffence.generated.Tables.ATTEMPT_ERROR;
+import static dev.handofffence.generated.Tables.CONTRACT;
+import static dev.handofffence.generated.Tables.HANDOFF;
+import static dev.handofffence.generated.Tables.PERMIT;
+import static dev.handofffence.generated.Tables.SCOPE;
+import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.generated.Tables.WORKER;
+import static dev.handofffence.generated.Tables.WORK_HISTORY;
+import static dev.handofffence.generated.Tables.WORK_STATE;
+import static dev.handofffence.internal.store.OperatorSql.isBoundJob;
+import static org.jooq.impl.DSL.coalesce;
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.lateral;
+import static org.jooq.impl.DSL.min;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.rowNumber;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.table;
+
+import dev.handofffence.Effect;
+import dev.handofffence.internal.lifecycle.Answer;
+import dev.handofffence.internal.operations.view.Views;
+import dev.handofffence.internal.sql.Columns;
+import dev.handofffence.internal.sql.Enums;
+import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.LookupSql;
+import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.Place;
+import dev.handofffence.internal.store.StoreCipher;
+import dev.handofffence.operator.ErrorSource;
+import dev.handofffence.operator.PermitState;
+import dev.handofffence.operator.PermitView;
+import dev.handofffence.operator.WorkDetails;
+import dev.handofffence.operator.WorkError;
+import dev.handofffence.operator.WorkHistoryEntry;
+import dev.handofffence.operator.WorkView;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jooq.Field;
+import org.jooq.Param;
+import org.jooq.Table;
+import org.jooq.impl.SQLDataType;
+
+/** Reads the content, recent permits, history entries and stored exceptions of one job. */
+public final class WorkDetailsSql {
+
+  private static final int MAX_ROWS = 100;
+
+  private static final Field<Instant> HANDED_OFF_AT =
+      select(min(HANDOFF.RECORDED_AT))
+          .from(HANDOFF)
+          .where(OperatorSql.isSameJob(HANDOFF, PERMIT))
+          .and(HANDOFF.LEASE_GENERATION.eq(PERMIT.LEASE_GENERATION))
+          .asField("handed_off_at");
+
+  private static final Field<Integer> ATTEMPT_NUMBER =
+      rowNumber().over().orderBy(PERMIT.LEASE_GENERATION).as("number");
+
+  private static final Field<String> DISPLAY_NAME =
+      field(
+          select(WORKER.DISPLAY_NAME).from(WORKER).where(WORKER.WORKER_ID.eq(PERMIT.LEASE_OWNER)));
+
+  /** The name of the worker that held a permit, or the worker's ID if its row has been purged. */
+  private static final Field<String> WORKER_NAME =
+      coalesce(DISPLAY_NAME, PERMIT.LEASE_OWNER.cast(SQLDataType.CLOB)).as("worker");
+
+  private static final Statement PERMITS =
+      latestRows(
+          PERMIT,
+          List.of(PERMIT.LEASE_GENERATION),
+          List.of(
+              ATTEMPT_NUMBER,
+              WORKER_NAME,
+              PERMIT.CODE,
+              PERMIT.REFERENCE,
+              PERMIT.DESTINATION,
+              PERMIT.STATE,
+              PERMIT.GRANTED_AT,
+              HANDED_OFF_AT,
+              PERMIT.SETTLED_AT));
+
+  private static final Statement HISTORY =
+      latestRows(
+          WORK_HISTORY,
+          List.of(
+              WORK_HISTORY.RECORDED_AT,
+              WORK_HISTORY.LEASE_GENERATION,
+              WORK_HISTORY.STEP,
+              WORK_HISTORY.EVENT),
+          List.of(WORK_HISTORY.CODE, WORK_HISTORY.ACTOR, WORK_HISTORY.REASON));
+
+  private static final Statement JOB =
+      Statement.ofRows(
+          WorkViewSql.selectJob(OperatorSql.SCOPE_KEY, OperatorSql.WORK_ID, WORK_STATE.REFERENCE));
+
+  private static final Script READ = Script.of(OperatorSql.USE_SCOPE, PERMITS, HISTORY, JOB);
+
+  static final Field<byte[]> RESULT =
+      LookupSql.result(
+          field(select(WORK_STATE.EFFECT).from(WORK_STATE).where(isBoundJob(WORK_STATE))));
+
+  /** Reads the row of a {@link StoredContent}. */
+  public static final Statement CONTENT =
+      Statement.ofRows(
+          select(
+                  WORK.PAYLOAD,
+                  WORK.HEADERS,
+                  CONTRACT.PAYLOAD_FORMAT,
+                  CONTRACT.RESULT_FORMAT,
+                  RESULT)
+              .from(WORK)
+              .join(CONTRACT)
+              .on(CONTRACT.CONTRACT_KEY.eq(WORK.CONTRACT_KEY))
+              .where(isBoundJob(WORK)));
+
+  public static final Statement ERRORS =
+      Statement.ofRows(
+          select(ATTEMPT_ERROR.fields())
+              .from(ATTEMPT_ERROR)
+              .where(isBoundJob(ATTEMPT_ERROR))
+              .orderBy(ATTEMPT_ERROR.RECORDED_AT));
+
+  public static final Param<String> ORDERING_KEY = param("ordering_key", SQLDataType.VARCHAR);
+
+  /** Reads the first unfinished jobs that have an ordering key. */
+  public static final Statement IN_ORDER = inOrder();
+
+  private WorkDetailsSql() {}
+
+  private static Statement inOrder() {
+    Field<Long> position = Columns.named("number", SQLDataType.BIGINT);
+    Table<?> ids =
+        table(
+                "unnest(array({0})) with ordinality",
+                WorkViewSql.inOrder(OperatorSql.SCOPE_KEY, ORDERING_KEY, OperatorSql.ROW_LIMIT))
+            .as("ids", "id", position.getName());
+    Table<?> job =
+        WorkViewSql.selectJob(OperatorSql.SCOPE_KEY, Columns.named("id", SQLDataType.UUID))
+            .and(SCOPE.SCOPE_ID.eq(OperatorSql.SCOPE_ID))
+            .offset(inline(0)) // prevents flattening into a join
+            .asTable("job");
+    return Statement.ofRows(
+        select(WorkViewSql.COLUMNS.stream().map(each -> Columns.column(job, each)).toList())
+            .from(ids, lateral(job))
+            .orderBy(position));
+  }
+
+  public static WorkError error(Row row, StoreCipher cipher) {
+    Place place = Place.ofError(row.get(ATTEMPT_ERROR.SCOPE_KEY), row.get(ATTEMPT_ERROR.WORK_ID));
+    return new Views.WorkError(
+        row.get(ATTEMPT_ERROR.RECORDED_AT),
+        Enums.of(ErrorSource.class, row.get(ATTEMPT_ERROR.SOURCE)),
+        row.get(ATTEMPT_ERROR.NUMBER),
+        row.get(ATTEMPT_ERROR.EXCEPTION_CLASS),
+        cipher.display(place, row.get(ATTEMPT_ERROR.MESSAGE)),
+        cipher.display(place, row.get(ATTEMPT_ERROR.STACK_TRACE)));
+  }
+
+  public static WorkDetails details(OperatorContext context, WorkView work) {
+    Results results = context.query(READ, OperatorSql.binds(work));
+    Optional<Row> job = results.of(JOB).optional();
+    Answer answer = context.answers(results.of(JOB)).get(work.workId());
+    Effect stored =
+        job.map(row -> row.get(WORK_STATE.EFFECT))
+            .map(text -> Enums.of(Effect.class, text))
+            .orElse(Effect.UNKNOWN);
+    return new Views.WorkDetails(
+        work,
+        work.isPurged() ? List.of() : oldestFirst(results.of(PERMITS), WorkDetailsSql::permit),
+        oldestFirst(results.of(HISTORY), WorkDetailsSql::entry),
+        answer == null ? stored : answer.effect(),
+        answer == null
+            ? job.map(row -> row.get(WORK_STATE.REFERENCE))
+            : Optional.ofNullable(answer.reference()));
+  }
+
+  private static <T> List<T> oldestFirst(Rows newestFirst, Function<Row, T> mapper) {
+    List<T> reversed = new ArrayList<>(newestFirst.map(mapper));
+    Collections.reverse(reversed);
+    return reversed;
+  }
+
+  private static PermitView permit(Row row) {
+    return new Views.PermitView(
+        row.get(ATTEMPT_NUMBER),
+        row.get(PERMIT.LEASE_GENERATION),
+        Enums.of(PermitState.class, row.get(PERMIT.STATE).name()),
+        row.get(PERMIT.GRANTED_AT),
+        Optional.ofNullable(row.get(HANDED_OFF_AT)),
+        Optional.ofNullable(row.get(PERMIT.SETTLED_AT)),
+        Optional.ofNullable(row.get(PERMIT.CODE)),
+        Optional.ofNullable(row.get(PERMIT.REFERENCE)),
+        Optional.ofNullable(row.get(PERMIT.DESTINATION)),
+        Optional.ofNullable(row.get(WORKER_NAME)));
+  }
+
+  private static WorkHistoryEntry entry(Row row) {
+    return new Views.WorkHistoryEntry(
+        row.get(WORK_HISTORY.RECORDED_AT),
+        row.get(WORK_HISTORY.EVENT),
+        row.get(WORK_HISTORY.LEASE_GENERATION),
+        Optional.ofNullable(row.get(WORK_HISTORY.CODE)),
+        Optional.ofNullable(row.get(WORK_HISTORY.ACTOR)),
+        Optional.ofNullable(row.get(WORK_HISTORY.REASON)));
+  }
+
+  /**
+   * Selects the newest rows that a table has for the job. The result contains the sort columns and
+   * the extra columns.
+   */
+  private static Statement latestRows(
+      Table<?> table, List<Field<?>> order, List<Field<?>> extraColumns) {
+    return Statement.ofRows(
+        select(order)
+            .select(extraColumns)
+            .from(table)
+            .where(isBoundJob(table))
+            .orderBy(order.stream().map(Field::desc).toList())
+            .limit(inline(MAX_ROWS)));
+  }
+}

@@ -1,0 +1,70 @@
+package dev.handofffence.internal.operations.query;
+
+import dev.handofffence.Effect;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkState;
+import dev.handofffence.operator.SuspendReason;
+import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.WorkView;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * The implementation of {@link WorkView}.
+ *
+ * @param storedDescription read with the job, which saves a lookup per listed job. Only {@link
+ *     DescriptionSql} reveals it
+ */
+record WorkSnapshot(
+    UUID workId,
+    UUID providerKey,
+    String scope,
+    String key,
+    boolean isPurged,
+    Optional<ByteBuffer> storedDescription,
+    String contractName,
+    int contractVersion,
+    ProviderSafety providerSafety,
+    String resultFormat,
+    WorkState state,
+    WorkStatus status,
+    boolean isDue,
+    Optional<String> orderingKey,
+    Optional<String> blockedBy,
+    Optional<SuspendReason> suspendReason,
+    Optional<String> awaitedWorker,
+    Effect effect,
+    Optional<String> code,
+    Optional<String> attemptCode,
+    long revision,
+    int attempt,
+    int maxAttempts,
+    boolean ambiguous,
+    boolean rejected,
+    Instant enqueuedAt,
+    Instant changedAt,
+    Optional<Instant> dueAt,
+    Optional<Instant> notBefore,
+    Optional<Instant> repeatUntil,
+    Optional<Instant> leaseExpiresAt,
+    Optional<Instant> deadline,
+    Optional<Instant> cancelRequestedAt,
+    boolean hasFailingCall)
+    implements WorkView {
+
+  /** Describes the job without its scope and key, which may identify a customer. */
+  @Override
+  public String toString() {
+    return "WorkView["
+        + workId
+        + " "
+        + contractName
+        + " "
+        + state
+        + suspendReason.map(reason -> " " + reason).orElse("")
+        + (suspendReason.isPresent() ? attemptCode : code).map(text -> " " + text).orElse("")
+        + "]";
+  }
+}

@@ -1,0 +1,240 @@
+package dev.handofffence.internal.operations.query;
+
+import static dev.handofffence.generated.Tables.CONTRACT;
+import static dev.handofffence.generated.Tables.DISPATCH;
+import static dev.handofffence.generated.Tables.FAILING_CALL;
+import static dev.handofffence.generated.Tables.PERMIT;
+import static dev.handofffence.generated.Tables.SCOPE;
+import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.generated.Tables.WORKER;
+import static dev.handofffence.generated.Tables.WORK_STATE;
+import static dev.handofffence.internal.sql.Conditions.findsRow;
+import static dev.handofffence.internal.store.OperatorSql.isSameJob;
+import static org.jooq.impl.DSL.coalesce;
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.nullif;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.selectOne;
+import static org.jooq.impl.DSL.when;
+
+import dev.handofffence.Effect;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkState;
+import dev.handofffence.internal.lifecycle.Answer;
+import dev.handofffence.internal.sql.Enums;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.SessionSettings;
+import dev.handofffence.internal.store.LookupSql;
+import dev.handofffence.internal.store.WorkReader;
+import dev.handofffence.operator.SuspendReason;
+import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.WorkView;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.Record;
+import org.jooq.Record1;
+import org.jooq.Select;
+import org.jooq.SelectConditionStep;
+import org.jooq.impl.SQLDataType;
+import org.jspecify.annotations.Nullable;
+
+/** Selects and decodes the columns of a {@link WorkView}. */
+public final class WorkViewSql {
+
+  /** The start time of the current statement, from which the views also derive a job's status. */
+  private static final Field<Instant> STATEMENT_TIME =
+      SessionSettings.function("statement_timestamp", SQLDataType.INSTANT);
+
+  /**
+   * When the job finished or was suspended. For any other job, this is when its latest permit last
+   * changed, or the enqueue time if it has no permit.
+   */
+  static final Field<Instant> CHANGED_AT =
+      coalesce(
+              WORK_STATE.FINISHED_AT,
+              when(WORK_STATE.STATE.eq(inline("suspended")), WORK_STATE.DUE_AT),
+              fromLatestPermit(coalesce(PERMIT.RESOLVED_AT, PERMIT.SETTLED_AT, PERMIT.GRANTED_AT)),
+              WORK_STATE.ENQUEUED_AT)
+          .as("changed_at");
+
+  /** The declaration of the last attempt, or else the one with which the job was enqueued. */
+  private static final Field<dev.handofffence.generated.enums.ProviderSafety> PROVIDER_SAFETY =
+      coalesce(WORK_STATE.DECLARED_SAFETY, CONTRACT.PROVIDER_SAFETY).as(CONTRACT.PROVIDER_SAFETY);
+
+  private static final Field<Boolean> IS_DUE =
+      field(WORK_STATE.DUE_AT.le(STATEMENT_TIME)).as("is_due");
+
+  private static final Field<String> BLOCKED_BY =
+      when(WORK_STATE.BLOCKED, keyOfBlockingJob()).as("blocked_by");
+
+  /** Only a job with a reason can have a reconciler, so other jobs are spared that lookup. */
+  private static final Field<Boolean> HAS_FAILING_CALL =
+      field(isFailing("callback").or(WORK_STATE.REASON.isNotNull().and(isFailing("reconciler"))))
+          .as("has_failing_call");
+
+  private static final Field<String> AWAITED_WORKER = awaitedWorker().as("awaited_worker");
+
+  static final List<Field<?>> COLUMNS =
+      List.of(
+          WORK_STATE.WORK_ID,
+          WORK_STATE.PROVIDER_KEY,
+          SCOPE.SCOPE_ID,
+          WORK_STATE.IDEMPOTENCY_KEY,
+          WORK_STATE.PURGED,
+          WORK_STATE.DESCRIPTION,
+          CONTRACT.NAME,
+          CONTRACT.VERSION,
+          PROVIDER_SAFETY,
+          CONTRACT.RESULT_FORMAT,
+          CONTRACT.MAX_ATTEMPTS,
+          WORK_STATE.STATE,
+          WORK_STATE.STATUS,
+          IS_DUE,
+          WORK_STATE.ORDERING_KEY,
+          BLOCKED_BY,
+          WORK_STATE.REASON,
+          AWAITED_WORKER,
+          WORK_STATE.EFFECT,
+          WORK_STATE.CODE,
+          WORK_STATE.ATTEMPT_CODE,
+          WORK_STATE.REVISION,
+          WORK_STATE.ATTEMPT,
+          WORK_STATE.AMBIGUOUS,
+          WORK_STATE.IS_CURRENT,
+          WORK_STATE.REJECTED,
+          WORK_STATE.ENQUEUED_AT,
+          CHANGED_AT,
+          WORK_STATE.DUE_AT,
+          WORK_STATE.NOT_BEFORE,
+          WORK_STATE.REPEAT_UNTIL,
+          WORK_STATE.LEASE_EXPIRES_AT,
+          WORK_STATE.DEADLINE_AT,
+          WORK_STATE.CANCEL_REQUESTED_AT,
+          HAS_FAILING_CALL,
+          LookupSql.HAS_PENDING_FAILOVER);
+
+  private WorkViewSql() {}
+
+  /** Selects the {@link #COLUMNS} of one job, followed by any extra columns. */
+  public static SelectConditionStep<Record> selectJob(
+      Field<Long> scopeKey, Field<UUID> workId, Field<?>... extraColumns) {
+    return select(COLUMNS)
+        .select(extraColumns)
+        .from(WORK_STATE)
+        .join(CONTRACT)
+        .on(CONTRACT.CONTRACT_KEY.eq(WORK_STATE.CONTRACT_KEY))
+        .join(SCOPE)
+        .on(SCOPE.SCOPE_KEY.eq(WORK_STATE.SCOPE_KEY))
+        .where(WORK_STATE.SCOPE_KEY.eq(scopeKey).and(WORK_STATE.WORK_ID.eq(workId)));
+  }
+
+  /** Converts rows that have the {@link #COLUMNS}, in order, with the current answers. */
+  public static List<WorkView> views(OperatorContext context, List<Row> rows) {
+    Map<UUID, Answer> answers = context.answers(rows);
+    return rows.stream().map(row -> view(row, answers.get(row.get(WORK_STATE.WORK_ID)))).toList();
+  }
+
+  private static WorkView view(Row row, @Nullable Answer answer) {
+    WorkState state = WorkReader.state(row.get(WORK_STATE.STATE));
+    boolean hasDueTime =
+        state == WorkState.READY || state == WorkState.LEASED || state == WorkState.PENDING;
+    return new WorkSnapshot(
+        row.get(WORK_STATE.WORK_ID),
+        row.get(WORK_STATE.PROVIDER_KEY),
+        row.get(SCOPE.SCOPE_ID),
+        row.get(WORK_STATE.IDEMPOTENCY_KEY),
+        row.get(WORK_STATE.PURGED),
+        Optional.ofNullable(row.get(WORK_STATE.DESCRIPTION)).map(ByteBuffer::wrap),
+        row.get(CONTRACT.NAME),
+        Integer.parseInt(row.get(CONTRACT.VERSION)),
+        Enums.of(ProviderSafety.class, row.get(PROVIDER_SAFETY)),
+        row.get(CONTRACT.RESULT_FORMAT),
+        state,
+        Enums.of(WorkStatus.class, row.get(WORK_STATE.STATUS)),
+        state == WorkState.READY && row.get(IS_DUE),
+        Optional.ofNullable(row.get(WORK_STATE.ORDERING_KEY)),
+        Optional.ofNullable(row.get(BLOCKED_BY)),
+        Optional.ofNullable(row.get(WORK_STATE.REASON))
+            .filter(reason -> state == WorkState.SUSPENDED)
+            .map(reason -> Enums.of(SuspendReason.class, reason)),
+        Optional.ofNullable(row.get(AWAITED_WORKER)),
+        answer == null ? Enums.of(Effect.class, row.get(WORK_STATE.EFFECT)) : answer.effect(),
+        Optional.ofNullable(row.get(WORK_STATE.CODE)),
+        Optional.ofNullable(row.get(WORK_STATE.ATTEMPT_CODE)),
+        row.get(WORK_STATE.REVISION),
+        row.get(WORK_STATE.ATTEMPT),
+        row.get(CONTRACT.MAX_ATTEMPTS),
+        answer == null ? row.get(WORK_STATE.AMBIGUOUS) : answer.isAmbiguous(),
+        row.get(WORK_STATE.REJECTED),
+        row.get(WORK_STATE.ENQUEUED_AT),
+        row.get(CHANGED_AT),
+        Optional.ofNullable(row.get(WORK_STATE.DUE_AT)).filter(due -> hasDueTime),
+        Optional.ofNullable(row.get(WORK_STATE.NOT_BEFORE)),
+        Optional.ofNullable(
+            answer == null ? row.get(WORK_STATE.REPEAT_UNTIL) : answer.repeatUntil()),
+        Optional.ofNullable(row.get(WORK_STATE.LEASE_EXPIRES_AT)),
+        Optional.ofNullable(row.get(WORK_STATE.DEADLINE_AT)),
+        Optional.ofNullable(row.get(WORK_STATE.CANCEL_REQUESTED_AT)),
+        row.get(HAS_FAILING_CALL));
+  }
+
+  /**
+   * Selects the IDs of the unfinished jobs with an ordering key, in the order in which they run.
+   */
+  static Select<Record1<UUID>> inOrder(
+      Field<Long> scopeKey, Field<String> orderingKey, Field<Integer> limit) {
+    return select(DISPATCH.WORK_ID)
+        .from(DISPATCH)
+        .where(DISPATCH.SCOPE_KEY.eq(scopeKey))
+        .and(DISPATCH.ORDERING_KEY.eq(orderingKey))
+        .orderBy(DISPATCH.ORDERING_POSITION)
+        .limit(limit);
+  }
+
+  private static Field<String> keyOfBlockingJob() {
+    Field<UUID> first = field(inOrder(WORK_STATE.SCOPE_KEY, WORK_STATE.ORDERING_KEY, inline(1)));
+    return field(
+        select(WORK.IDEMPOTENCY_KEY)
+            .from(WORK)
+            .where(WORK.SCOPE_KEY.eq(WORK_STATE.SCOPE_KEY))
+            .and(WORK.WORK_ID.eq(nullif(first, WORK_STATE.WORK_ID))));
+  }
+
+  private static Field<String> awaitedWorker() {
+    Field<String> name =
+        field(
+            select(WORKER.DISPLAY_NAME)
+                .from(WORKER)
+                .where(WORKER.WORKER_ID.eq(DISPATCH.AWAITED_WORKER)));
+    return when(
+        WORK_STATE.STATE.eq(inline("suspended")),
+        field(
+            select(coalesce(name, DISPATCH.AWAITED_WORKER.cast(SQLDataType.CLOB)))
+                .from(DISPATCH)
+                .where(isSameJob(DISPATCH, WORK_STATE))));
+  }
+
+  private static <T> Field<T> fromLatestPermit(Field<T> column) {
+    return select(column)
+        .from(PERMIT)
+        .where(isSameJob(PERMIT, WORK_STATE))
+        .orderBy(PERMIT.LEASE_GENERATION.desc())
+        .limit(inline(1))
+        .asField();
+  }
+
+  private static Condition isFailing(String source) {
+    return findsRow(
+        selectOne()
+            .from(FAILING_CALL)
+            .where(isSameJob(FAILING_CALL, WORK_STATE))
+            .and(FAILING_CALL.SOURCE.eq(inline(source))));
+  }
+}

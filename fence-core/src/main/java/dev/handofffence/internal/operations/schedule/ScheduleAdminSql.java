@@ -1,0 +1,171 @@
+package dev.handofffence.internal.operations.schedule;
+
+import static dev.handofffence.generated.Tables.ALL_SCHEDULES;
+import static dev.handofffence.generated.Tables.LIVE_WORKER;
+import static dev.handofffence.generated.Tables.SCHEDULE;
+import static dev.handofffence.generated.Tables.SCOPE;
+import static dev.handofffence.internal.store.OperatorSql.ROW_COUNT;
+import static dev.handofffence.internal.store.OperatorSql.ROW_LIMIT;
+import static dev.handofffence.internal.store.OperatorSql.SCOPE_ID;
+import static dev.handofffence.internal.store.OperatorSql.SCOPE_KEY;
+import static org.jooq.impl.DSL.condition;
+import static org.jooq.impl.DSL.deleteFrom;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.sum;
+import static org.jooq.impl.DSL.update;
+import static org.jooq.impl.DSL.when;
+
+import dev.handofffence.internal.operations.view.Views;
+import dev.handofffence.internal.schedule.CalendarRule;
+import dev.handofffence.internal.schedule.FiringSql;
+import dev.handofffence.internal.schedule.ScheduleSql;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.SessionSettings;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.validation.Arguments;
+import dev.handofffence.operator.ScheduleView;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.Optional;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.Param;
+import org.jooq.impl.DSL;
+import org.jooq.impl.SQLDataType;
+
+/** Lists, runs, pauses and deletes schedules for operators. */
+final class ScheduleAdminSql {
+
+  /** The schedule name in a command, or the search text in {@link #LIST}. */
+  static final Param<String> NAME = param("name", SQLDataType.CLOB);
+
+  private static final Condition IS_TARGET = ScheduleSql.hasName(SCOPE_KEY, NAME);
+  private static final Field<String> STATUS =
+      when(ALL_SCHEDULES.PAUSED.isTrue(), inline("PAUSED"))
+          .when(ALL_SCHEDULES.ERROR.isNotNull(), inline("FAILING"))
+          .when(ALL_SCHEDULES.OVERDUE.isTrue(), inline("OVERDUE"))
+          .otherwise(inline("ACTIVE"))
+          .as("status");
+  private static final Field<Long> SKIPPED =
+      sum(ALL_SCHEDULES.SKIPPED_RUNS).cast(SQLDataType.BIGINT).as("skipped");
+
+  static final Statement LIST =
+      Statement.ofRows(
+          select(ALL_SCHEDULES.fields())
+              .select(STATUS)
+              .from(ALL_SCHEDULES)
+              .where(
+                  NAME.in(ALL_SCHEDULES.SCOPE_ID, ALL_SCHEDULES.CONTRACT_NAME)
+                      .or(condition("pg_catalog.starts_with({0}, {1})", ALL_SCHEDULES.NAME, NAME)))
+              .orderBy(ALL_SCHEDULES.NEXT_AT, ALL_SCHEDULES.SCOPE_ID, ALL_SCHEDULES.NAME)
+              .limit(ROW_LIMIT));
+  static final Statement COUNTS =
+      Statement.ofRows(
+          select(ALL_SCHEDULES.CONTRACT_NAME, STATUS, ROW_COUNT, SKIPPED)
+              .from(ALL_SCHEDULES)
+              .groupBy(ALL_SCHEDULES.CONTRACT_NAME, STATUS));
+
+  /** Locks a schedule. Returns no row if it does not exist. */
+  static final Statement LOCK =
+      Statement.ofRows(
+          select(SCHEDULE.fields())
+              .select(FiringSql.NOW)
+              .from(SCHEDULE)
+              .where(IS_TARGET)
+              .and(
+                  SCOPE_ID.eq(
+                      select(SCOPE.SCOPE_ID).from(SCOPE).where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))))
+              .forUpdate());
+
+  static final Statement LIVE_DECLARATIONS =
+      Statement.ofRows(DSL.selectDistinct(LIVE_WORKER.DECLARATIONS).from(LIVE_WORKER));
+
+  /** False if the current period of a calendar schedule has already run. */
+  static final Param<Boolean> MAY_RUN = param("may_run", SQLDataType.BOOLEAN);
+
+  static final Script REQUEST_RUN =
+      Script.of(
+          Statement.ofRows(
+              update(SCHEDULE)
+                  .set(SCHEDULE.RUN_REQUESTED_AT, ScheduleSql.NOW)
+                  .set(SCHEDULE.DUE_AT, SessionSettings.clock())
+                  .where(IS_TARGET)
+                  .and(SCHEDULE.RUN_REQUESTED_AT.isNull())
+                  .and(condition(MAY_RUN))
+                  .returningResult(SCHEDULE.SCOPE_KEY)));
+
+  /** An earlier pause whose runs no worker has skipped yet becomes part of the new one. */
+  static final Script PAUSE =
+      setPaused(
+          true,
+          SCHEDULE.PAUSED_AT,
+          when(SCHEDULE.NEXT_AT.lt(SCHEDULE.RESUMED_AT), SCHEDULE.PAUSED_AT)
+              .otherwise(ScheduleSql.NOW));
+
+  static final Script RESUME = setPaused(false, SCHEDULE.RESUMED_AT, ScheduleSql.NOW);
+  static final Script DELETE =
+      Script.of(
+          Statement.ofRows(
+              deleteFrom(SCHEDULE).where(IS_TARGET).returningResult(SCHEDULE.SCOPE_KEY)));
+
+  private ScheduleAdminSql() {}
+
+  private static Script setPaused(boolean paused, Field<Instant> column, Field<Instant> time) {
+    return Script.of(
+        Statement.ofRows(
+            update(SCHEDULE)
+                .set(SCHEDULE.PAUSED, inline(paused))
+                .set(column, time)
+                .where(IS_TARGET)
+                .and(SCHEDULE.PAUSED.ne(inline(paused)))
+                .returningResult(SCHEDULE.SCOPE_KEY)));
+  }
+
+  /** A schedule must stay visible even if this JVM does not know its zone. */
+  private static Optional<String> currentPeriod(String expression, String zone, Instant now) {
+    try {
+      return zone.isEmpty()
+          ? Optional.empty()
+          : Optional.ofNullable(CalendarRule.parse(expression, ZoneId.of(zone)))
+              .map(rule -> rule.periodAt(now).label());
+    } catch (DateTimeException e) {
+      return Optional.empty();
+    }
+  }
+
+  static ScheduleView view(Row row) {
+    String expression = row.get(ALL_SCHEDULES.EXPRESSION);
+    String zone = row.get(ALL_SCHEDULES.ZONE);
+
+    return new Views.ScheduleView(
+        row.get(ALL_SCHEDULES.SCOPE_ID),
+        row.get(ALL_SCHEDULES.NAME),
+        row.get(ALL_SCHEDULES.CONTRACT_NAME),
+        zone.isEmpty()
+            ? "every " + Arguments.format(Duration.parse(expression))
+            : expression + " " + zone,
+        currentPeriod(expression, zone, row.get(ALL_SCHEDULES.READ_AT)),
+        row.get(ALL_SCHEDULES.DECLARED),
+        ScheduleView.Status.valueOf(row.get(STATUS)),
+        row.get(ALL_SCHEDULES.NEXT_AT),
+        Optional.ofNullable(row.get(ALL_SCHEDULES.LAST_RUN_AT)),
+        Optional.ofNullable(row.get(ALL_SCHEDULES.LAST_WORK_ID)),
+        row.get(ALL_SCHEDULES.SKIPPED_RUNS),
+        Optional.ofNullable(row.get(ALL_SCHEDULES.LAST_SKIPPED_AT)),
+        Optional.ofNullable(row.get(ALL_SCHEDULES.ERROR)),
+        Optional.ofNullable(row.get(ALL_SCHEDULES.WARNING)));
+  }
+
+  static ScheduleView.Count count(Row row) {
+    return new Views.ScheduleView.Count(
+        row.get(ALL_SCHEDULES.CONTRACT_NAME),
+        ScheduleView.Status.valueOf(row.get(STATUS)),
+        row.get(ROW_COUNT),
+        row.get(SKIPPED));
+  }
+}

@@ -1,0 +1,125 @@
+package dev.handofffence.internal.operations.schedule;
+
+import static dev.handofffence.generated.Tables.LIVE_WORKER;
+import static dev.handofffence.generated.Tables.SCHEDULE;
+import static dev.handofffence.internal.store.OperatorSql.ROW_LIMIT;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.internal.command.Command;
+import dev.handofffence.internal.operations.command.SettingCommand;
+import dev.handofffence.internal.operations.query.OperatorContext;
+import dev.handofffence.internal.schedule.CalendarRule;
+import dev.handofffence.internal.schedule.DeclaredSchedule;
+import dev.handofffence.internal.schedule.FiringSql;
+import dev.handofffence.internal.schedule.Recurrence;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.store.Identifiers;
+import dev.handofffence.internal.validation.Arguments;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.ScheduleAdmin;
+import dev.handofffence.operator.ScheduleView;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
+
+/** The implementation of {@link ScheduleAdmin}. */
+public record StoreSchedules(OperatorContext context) implements ScheduleAdmin {
+
+  @Override
+  public List<ScheduleView> list(String search, int limit) {
+    Arguments.length("search", search, 0, 200);
+    Arguments.between("limit", limit, 1, OperatorContext.MAX_ROWS);
+    context.verifyStore();
+    Binds binds = new Binds().set(ScheduleAdminSql.NAME, search).set(ROW_LIMIT, limit);
+    return context.query(ScheduleAdminSql.LIST, binds).map(ScheduleAdminSql::view);
+  }
+
+  @Override
+  public List<ScheduleView.Count> counts() {
+    return context.queryStore(ScheduleAdminSql.COUNTS).map(ScheduleAdminSql::count);
+  }
+
+  @Override
+  public boolean runNow(String scope, String name, AuditInfo audit) {
+    return change(
+        "run_schedule",
+        ScheduleAdminSql.REQUEST_RUN,
+        audit,
+        scope,
+        name,
+        (locked, binds) -> {
+          Row schedule = locked.of(ScheduleAdminSql.LOCK).single();
+          CalendarRule calendar = Recurrence.of(schedule).calendarRule();
+          binds.set(
+              ScheduleAdminSql.MAY_RUN,
+              calendar == null
+                  || !calendar.hasRun(calendar.periodAt(schedule.get(FiringSql.NOW)), schedule));
+        });
+  }
+
+  @Override
+  public boolean pause(String scope, String name, AuditInfo audit) {
+    return change(
+        "pause_schedule", ScheduleAdminSql.PAUSE, audit, scope, name, (locked, binds) -> {});
+  }
+
+  @Override
+  public boolean resume(String scope, String name, AuditInfo audit) {
+    return change(
+        "resume_schedule", ScheduleAdminSql.RESUME, audit, scope, name, (locked, binds) -> {});
+  }
+
+  @Override
+  public boolean delete(String scope, String name, AuditInfo audit) {
+    return change(
+        "delete_schedule",
+        ScheduleAdminSql.DELETE,
+        audit,
+        scope,
+        name,
+        (locked, binds) -> requireUndeclared(locked));
+  }
+
+  /**
+   * Changes a schedule, and returns whether anything changed.
+   *
+   * @param prepare checks the locked schedule, and binds the parameters that depend on it
+   */
+  private boolean change(
+      String kind,
+      Script change,
+      AuditInfo audit,
+      String scope,
+      String name,
+      BiConsumer<Results, Binds> prepare) {
+    Identifiers.check("scope", scope);
+    Command command = context.command(kind + " " + Identifiers.check("name", name), audit);
+    Binds binds = SettingCommand.bind(command, scope).set(ScheduleAdminSql.NAME, name);
+    return new SettingCommand(context, change)
+        .run(
+            command,
+            binds,
+            Script.of(ScheduleAdminSql.LOCK, ScheduleAdminSql.LIVE_DECLARATIONS),
+            locked -> {
+              if (locked.of(ScheduleAdminSql.LOCK).isEmpty()) {
+                throw new FenceException(Problem.SCHEDULE_NOT_FOUND);
+              }
+              prepare.accept(locked, binds);
+            });
+  }
+
+  /** A worker that declares the schedule would undo its deletion. */
+  private static void requireUndeclared(Results locked) {
+    Row schedule = locked.of(ScheduleAdminSql.LOCK).single();
+    if (schedule.get(SCHEDULE.DECLARATION) != null
+        && locked.of(ScheduleAdminSql.LIVE_DECLARATIONS).stream()
+            .flatMap(worker -> Stream.of(worker.get(LIVE_WORKER.DECLARATIONS)))
+            .anyMatch(declaration -> DeclaredSchedule.isAbout(declaration, schedule))) {
+      throw new FenceException(Problem.SCHEDULE_DECLARED);
+    }
+  }
+}

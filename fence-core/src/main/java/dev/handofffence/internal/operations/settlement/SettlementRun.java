@@ -1,0 +1,400 @@
+package dev.handofffence.internal.operations.settlement;
+
+import static dev.handofffence.generated.Tables.CONTRACT;
+import static dev.handofffence.generated.Tables.PERMIT;
+import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.generated.Tables.WORK_STATE;
+
+import dev.handofffence.Evidence;
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.internal.codec.PayloadCodecs;
+import dev.handofffence.internal.command.Command;
+import dev.handofffence.internal.command.CommandSql;
+import dev.handofffence.internal.command.Report;
+import dev.handofffence.internal.jdbc.AutocommitConnection;
+import dev.handofffence.internal.jdbc.LockTimeouts;
+import dev.handofffence.internal.lifecycle.Cause;
+import dev.handofffence.internal.lifecycle.Change;
+import dev.handofffence.internal.lifecycle.Fact;
+import dev.handofffence.internal.lifecycle.Job;
+import dev.handofffence.internal.lifecycle.JobKey;
+import dev.handofffence.internal.lifecycle.Jobs;
+import dev.handofffence.internal.lifecycle.MatchSql;
+import dev.handofffence.internal.lifecycle.MatchSql.Unmatched;
+import dev.handofffence.internal.operations.query.OperatorContext;
+import dev.handofffence.internal.operations.view.Views;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Results;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Rows;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.internal.store.StoreCheck;
+import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.internal.validation.Arguments;
+import dev.handofffence.operator.Settlement;
+import dev.handofffence.operator.SettlementLine;
+import dev.handofffence.operator.SettlementResult;
+import dev.handofffence.operator.WorkConflict;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks one settlement report in two passes. The first finds the job of each line, and changes
+ * nothing. The second walks the listed and the succeeded jobs of each scope in the order of their
+ * IDs, and passes each job with all of its lines to the ledger. A dry run therefore reaches the
+ * same conclusions without writing.
+ */
+final class SettlementRun {
+
+  private static final String OPERATION = "Checking a settlement report";
+  private static final int LINES_PER_QUERY = 1_000;
+  private static final int JOBS_PER_TRANSACTION = 500;
+
+  /** A job that the report lists, or should list. */
+  private record Target(JobKey job, Set<SettlementLine> lines, boolean isExpected) {}
+
+  private final OperatorContext context;
+  private final Command command;
+  private final Settlement settlement;
+  private final SortedLines matched;
+
+  /** The lines that match no job, by reference. */
+  private final Map<String, Set<SettlementLine>> unmatched = new LinkedHashMap<>();
+
+  private final List<SettlementResult.Job> duplicates = new ArrayList<>();
+  private final List<SettlementResult.Job> missing = new ArrayList<>();
+  private final List<SettlementResult.Job> contradicted = new ArrayList<>();
+  private long lineCount;
+  private long resolved;
+
+  SettlementRun(
+      OperatorContext context, Command command, Settlement settlement, SortedLines matched) {
+    this.context = context;
+    this.command = command;
+    this.settlement = settlement;
+    this.matched = matched;
+  }
+
+  SettlementResult run(Stream<SettlementLine> lines) {
+    requireContracts();
+    settlement.scope().ifPresent(context::requireNotMoved);
+    if (settlement.scope().isPresent() && scopes().isEmpty()) {
+      throw new FenceException(Problem.SCOPE_NOT_FOUND);
+    }
+    List<SettlementLine> batch = new ArrayList<>();
+    // Unlike an iterator, this never buffers the elements of a flat-mapped stream.
+    lines
+        .sequential()
+        .forEachOrdered(
+            line -> {
+              batch.add(Objects.requireNonNull(line, "line"));
+              if (batch.size() == LINES_PER_QUERY) {
+                match(batch);
+                batch.clear();
+              }
+            });
+    match(batch);
+    matched.finish();
+
+    scopes().forEach(this::checkScope);
+    List<SettlementLine> foreign = unmatched.values().stream().flatMap(Set::stream).toList();
+    if (!context.dryRun()) {
+      OperatorContext.batches(foreign, LINES_PER_QUERY).forEach(this::keep);
+    }
+    return new Views.SettlementResult(
+        lineCount, resolved, duplicates, foreign, missing, contradicted);
+  }
+
+  /** Stores lines that match no job, like webhooks that match none. */
+  private void keep(List<SettlementLine> lines) {
+    String contracts = String.join(",", new TreeSet<>(settlement.contracts()));
+    List<Unmatched> facts =
+        lines.stream()
+            .sorted(
+                Comparator.comparing(SettlementLine::reference)) // concurrent runs lock in order
+            .map(
+                line ->
+                    new Unmatched(
+                        scopeKey(),
+                        contracts,
+                        line.providerKey().orElse(null),
+                        fact(line),
+                        PayloadCodecs.NONE))
+            .toList();
+    LockTimeouts.inTransaction(
+        context.dataSource(),
+        OPERATION,
+        transaction -> {
+          RoundTrip.execute(transaction, CommandSql.BEGIN, binds());
+          MatchSql.keep(transaction, facts);
+          return facts;
+        });
+  }
+
+  private long scopeKey() {
+    return settlement.scope().map(ScopeKey::of).orElse(MatchSql.ALL_SCOPES);
+  }
+
+  /** With a misspelled name, every line would look foreign. */
+  private void requireContracts() {
+    Set<String> unknown = new TreeSet<>(settlement.contracts());
+    context
+        .query(SettlementSql.KNOWN_CONTRACTS, binds())
+        .forEach(row -> unknown.remove(row.get(CONTRACT.NAME)));
+    if (!unknown.isEmpty()) {
+      throw Arguments.invalid(
+          "no job was ever enqueued with the contract " + String.join(" or ", unknown));
+    }
+  }
+
+  /** Returns the scopes that the report covers, in the order of the sorted lines. */
+  private List<String> scopes() {
+    return context.ownScopes().stream()
+        .filter(scope -> settlement.scope().orElse(scope).equals(scope))
+        .sorted(Comparator.comparingLong(ScopeKey::of))
+        .toList();
+  }
+
+  private Binds binds() {
+    return new Binds()
+        .set(OperatorSql.SCOPE_KEY, scopeKey())
+        .set(
+            SettlementSql.CONTRACTS,
+            settlement.contracts().stream().sorted().toArray(String[]::new))
+        .set(SettlementSql.FROM, settlement.from())
+        .set(SettlementSql.TO, settlement.to());
+  }
+
+  private void match(List<SettlementLine> lines) {
+    Map<Integer, List<Row>> jobsByLine =
+        context
+            .query(
+                OperatorSql.USE_SCOPE,
+                SettlementSql.MATCH,
+                SettlementSql.LINES.bind(binds(), lines))
+            .stream()
+            .collect(Collectors.groupingBy(SettlementSql.LINES::indexOf));
+    for (int i = 0; i < lines.size(); i++) {
+      lineCount++;
+      SettlementLine line = lines.get(i);
+      List<Row> jobs = jobsByLine.getOrDefault(i, List.of());
+      if (jobs.isEmpty()) {
+        unmatched.computeIfAbsent(line.reference(), reference -> new LinkedHashSet<>(2)).add(line);
+      } else if (jobs.size() == 1) {
+        matched.add(
+            JobKey.of(jobs.get(0).get(WORK.SCOPE_KEY), jobs.get(0).get(WORK.WORK_ID)), line);
+      } else {
+        throw new FenceException(
+            Problem.SEVERAL_JOBS_MATCH,
+            "Several jobs have the reference of the report's operation number "
+                + lineCount
+                + ". Nothing was changed. Add its provider key, or check one scope and contract at a time.");
+      }
+    }
+  }
+
+  private void checkScope(String scope) {
+    long scopeKey = ScopeKey.of(scope);
+    ExpectedJobs expected = new ExpectedJobs(scopeKey);
+    List<Target> batch = new ArrayList<>();
+    while (true) {
+      UUID nextExpected = expected.peek();
+      UUID id = first(matched.peek(scopeKey), nextExpected);
+      if (id == null) {
+        break;
+      }
+      batch.add(target(JobKey.of(scopeKey, id), expected.remove(id)));
+      if (batch.size() == JOBS_PER_TRANSACTION) {
+        check(scope, batch);
+        batch.clear();
+      }
+    }
+    if (!batch.isEmpty()) {
+      check(scope, batch);
+    }
+  }
+
+  private static @Nullable UUID first(@Nullable UUID one, @Nullable UUID other) {
+    return one == null || (other != null && SortedLines.ID_ORDER.compare(other, one) < 0)
+        ? other
+        : one;
+  }
+
+  /** A line with only a reference belongs to the job that another line names for that reference. */
+  private Target target(JobKey job, boolean isExpected) {
+    Set<SettlementLine> lines = matched.take(job);
+    for (SettlementLine line : List.copyOf(lines)) {
+      Set<SettlementLine> same = unmatched.get(line.reference());
+      if (same != null) {
+        same.stream().filter(each -> each.providerKey().isEmpty()).forEach(lines::add);
+        same.removeAll(lines);
+      }
+    }
+    // Facts that have been waiting under the same reference belong to the job as well.
+    String reference = lines.stream().map(SettlementLine::reference).findFirst().orElse(null);
+    return new Target(new JobKey(job.scopeKey(), job.workId(), reference), lines, isExpected);
+  }
+
+  private void check(String scope, List<Target> targets) {
+    Binds binds = OperatorSql.binds(scope);
+    List<JobKey> keys = targets.stream().map(Target::job).toList();
+    if (context.dryRun()) {
+      RoundTrip begin = new RoundTrip().add(Script.of(OperatorSql.USE_SCOPE), binds);
+      AutocommitConnection.with(
+          context.dataSource(),
+          OPERATION,
+          connection -> evaluate(connection, begin, scope, targets));
+      return;
+    }
+    RoundTrip begin =
+        Jobs.lock(new RoundTrip().add(CommandSql.BEGIN.then(CommandSql.LOCK_SCOPE), binds), keys);
+    LockTimeouts.inTransaction(
+        context.dataSource(),
+        OPERATION,
+        transaction -> {
+          List<Change> changes = evaluate(transaction, begin, scope, targets);
+          Jobs.write(transaction, changes);
+          return changes;
+        });
+  }
+
+  /** Reads the jobs, collects the findings and returns the changes. */
+  private List<Change> evaluate(
+      Connection connection, RoundTrip begin, String scope, List<Target> targets)
+      throws SQLException {
+    Results results =
+        Jobs.read(begin, targets.stream().map(Target::job).toList())
+            .add(Script.of(StoreSql.READ), new Binds())
+            .send(connection, null);
+    StoreCheck.verify(StoreSql.store(results.of(StoreSql.READ)), command.store());
+    Map<UUID, Job> jobs = Jobs.found(results);
+    List<Change> changes = new ArrayList<>();
+    Map<UUID, Finding> findings = new LinkedHashMap<>();
+    for (Target target : targets) {
+      Job job = jobs.get(target.job.workId());
+      if (job == null) { // retention has deleted it since the first pass
+        target.lines.forEach(
+            line ->
+                unmatched
+                    .computeIfAbsent(line.reference(), reference -> new LinkedHashSet<>())
+                    .add(line));
+        continue;
+      }
+      List<Fact> facts = target.lines.stream().map(SettlementRun::fact).toList();
+      Change change =
+          Jobs.change(job, new Cause.Settled(facts, target.isExpected), command.forHistory());
+      changes.add(change);
+      resolved += change.settlement().resolves() ? 1 : 0;
+      List<SettlementResult.Job> list = listFor(target, change.settlement().contradictions());
+      if (list != null) {
+        findings.put(job.id(), new Finding(target, list));
+      }
+    }
+    describe(connection, scope, findings);
+    return changes;
+  }
+
+  /** A job and the list of the result in which it belongs. */
+  private record Finding(Target target, List<SettlementResult.Job> list) {}
+
+  private @Nullable List<SettlementResult.Job> listFor(
+      Target target, Set<WorkConflict.Kind> kinds) {
+    boolean isListed = !target.lines.isEmpty();
+    if (isListed && kinds.contains(WorkConflict.Kind.DUPLICATE_EFFECT)) {
+      return duplicates;
+    } else if (isListed
+        && (kinds.contains(WorkConflict.Kind.UNEXPECTED_EFFECT)
+            || kinds.contains(WorkConflict.Kind.REJECTED_EFFECT))) {
+      return contradicted;
+    }
+    return target.isExpected && kinds.contains(WorkConflict.Kind.MISSING_EFFECT) ? missing : null;
+  }
+
+  private static void describe(Connection connection, String scope, Map<UUID, Finding> findings)
+      throws SQLException {
+    if (findings.isEmpty()) {
+      return;
+    }
+    Binds binds = SettlementSql.JOBS.bind(OperatorSql.binds(scope), List.copyOf(findings.keySet()));
+    Results results =
+        RoundTrip.execute(
+            connection, Script.of(OperatorSql.USE_SCOPE, SettlementSql.DESCRIBE), binds);
+    for (Row row : results.of(SettlementSql.DESCRIBE)) {
+      UUID id = row.get(WORK_STATE.WORK_ID);
+      Finding finding = Objects.requireNonNull(findings.get(id));
+      List<String> references =
+          Stream.concat(
+                  Stream.ofNullable(row.get(WORK_STATE.REFERENCE)),
+                  finding.target.lines.stream().map(SettlementLine::reference))
+              .distinct()
+              .sorted()
+              .toList();
+      finding.list.add(
+          new Views.SettlementResult.Job(
+              scope,
+              row.get(WORK_STATE.CONTRACT_NAME),
+              row.get(WORK_STATE.IDEMPOTENCY_KEY),
+              id,
+              references));
+    }
+  }
+
+  private static Fact fact(SettlementLine line) {
+    Evidence<Object> evidence =
+        line.rejectionCode().map(Evidence::rejected).orElse(Evidence.applied(null));
+    return Report.fact(Fact.Source.SETTLEMENT, line.reference(), evidence, null);
+  }
+
+  /** The jobs of one scope that succeeded in the period, in the order of their IDs. */
+  private final class ExpectedJobs {
+    private final Binds binds;
+    private final Deque<UUID> page = new ArrayDeque<>();
+    private @Nullable UUID cursor = OperatorSql.NO_WORK;
+
+    ExpectedJobs(long scopeKey) {
+      this.binds = binds().set(OperatorSql.SCOPE_KEY, scopeKey);
+    }
+
+    @Nullable UUID peek() {
+      while (page.isEmpty() && cursor != null) {
+        Rows rows =
+            context.query(
+                OperatorSql.USE_SCOPE,
+                SettlementSql.SUCCEEDED,
+                binds.set(SettlementSql.AFTER, cursor));
+        rows.stream()
+            .filter(row -> Boolean.TRUE.equals(row.get(SettlementSql.IS_EXPECTED)))
+            .forEach(row -> page.add(row.get(PERMIT.WORK_ID)));
+        cursor =
+            rows.size() < SettlementSql.PAGE_SIZE
+                ? null
+                : rows.get(rows.size() - 1).get(PERMIT.WORK_ID);
+      }
+      return page.peek();
+    }
+
+    /** Removes a job if it is the next one, and returns whether it was. */
+    boolean remove(UUID id) {
+      return id.equals(page.peek()) && page.remove(id);
+    }
+  }
+}

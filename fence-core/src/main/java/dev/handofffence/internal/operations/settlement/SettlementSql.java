@@ -1,0 +1,189 @@
+package dev.handofffence.internal.operations.settlement;
+
+import static dev.handofffence.generated.Tables.ALL_PROVIDER_KEYS;
+import static dev.handofffence.generated.Tables.ALL_REFERENCES;
+import static dev.handofffence.generated.Tables.CONTRACT;
+import static dev.handofffence.generated.Tables.OPEN_FOREIGN_OPERATION;
+import static dev.handofffence.generated.Tables.PERMIT;
+import static dev.handofffence.generated.Tables.UNMATCHED_OUTCOME;
+import static dev.handofffence.generated.Tables.WORK;
+import static dev.handofffence.generated.Tables.WORK_STATE;
+import static dev.handofffence.internal.lifecycle.MatchSql.ALL_SCOPES;
+import static dev.handofffence.internal.sql.Columns.column;
+import static dev.handofffence.internal.sql.Columns.named;
+import static dev.handofffence.internal.sql.Conditions.isTrue;
+import static dev.handofffence.internal.store.OperatorSql.SCOPE_KEY;
+import static org.jooq.impl.DSL.any;
+import static org.jooq.impl.DSL.coalesce;
+import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.lateral;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.selectDistinct;
+import static org.jooq.impl.DSL.update;
+import static org.jooq.impl.DSL.when;
+
+import dev.handofffence.generated.enums.FactKind;
+import dev.handofffence.generated.enums.PermitState;
+import dev.handofffence.internal.command.CommandSql;
+import dev.handofffence.internal.operations.view.Views;
+import dev.handofffence.internal.sql.ArrayColumn;
+import dev.handofffence.internal.sql.ArrayTable;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.operator.ForeignOperation;
+import dev.handofffence.operator.SettlementLine;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.jooq.Condition;
+import org.jooq.Field;
+import org.jooq.Param;
+import org.jooq.Table;
+import org.jooq.impl.SQLDataType;
+
+/** Finds the jobs that a settlement report lists or should list, and the facts without a job. */
+final class SettlementSql {
+
+  /** The number of succeeded jobs that one query examines. */
+  static final int PAGE_SIZE = 2_000;
+
+  static final Param<String[]> CONTRACTS = param("contracts", SQLDataType.CLOB.array());
+  static final Param<Instant> FROM = param("from_time", SQLDataType.INSTANT);
+  static final Param<Instant> TO = param("to_time", SQLDataType.INSTANT);
+  static final Param<UUID> AFTER = param("after", SQLDataType.UUID);
+  static final Param<UUID> OUTCOME_ID = param("outcome_id", SQLDataType.UUID);
+
+  private static final ArrayColumn<SettlementLine, String> REFERENCES =
+      ArrayColumn.of("line", "reference", SQLDataType.CLOB, SettlementLine::reference);
+  private static final ArrayColumn<SettlementLine, UUID> PROVIDER_KEYS =
+      ArrayColumn.of(
+          "line", "provider_key", SQLDataType.UUID, line -> line.providerKey().orElse(null));
+  static final ArrayTable<SettlementLine> LINES =
+      new ArrayTable<>(List.of(REFERENCES, PROVIDER_KEYS));
+
+  private static final ArrayColumn<UUID, UUID> WORK_IDS =
+      ArrayColumn.of("job", "work_id", SQLDataType.UUID, id -> id);
+  static final ArrayTable<UUID> JOBS = new ArrayTable<>(List.of(WORK_IDS));
+
+  /** Returns the {@link #CONTRACTS} that the store knows. */
+  static final Statement KNOWN_CONTRACTS =
+      Statement.ofRows(
+          selectDistinct(CONTRACT.NAME).from(CONTRACT).where(CONTRACT.NAME.eq(any(CONTRACTS))));
+
+  /** Returns a line's job by its provider key or, if it has none, up to two with its reference. */
+  static final Statement MATCH = match();
+
+  /** Whether a job is of one of the contracts and succeeded in the period. */
+  static final Field<Boolean> IS_EXPECTED = named("is_expected", SQLDataType.BOOLEAN);
+
+  /** Returns one page of the succeeded jobs of a scope, in the order of their IDs. */
+  static final Statement SUCCEEDED = succeeded();
+
+  /** Reads what a finding says about each of the {@link #JOBS}. */
+  static final Statement DESCRIBE = describe();
+
+  static final Statement LIST_FOREIGN =
+      Statement.ofRows(
+          select(OPEN_FOREIGN_OPERATION.fields())
+              .from(OPEN_FOREIGN_OPERATION)
+              .orderBy(OPEN_FOREIGN_OPERATION.RECORDED_AT)
+              .limit(OperatorSql.ROW_LIMIT));
+
+  /** Returns a row if the operation was open. */
+  static final Statement ACKNOWLEDGE_FOREIGN =
+      Statement.ofRows(
+          update(UNMATCHED_OUTCOME)
+              .set(UNMATCHED_OUTCOME.ACKNOWLEDGED_AT, OperatorSql.NOW)
+              .set(UNMATCHED_OUTCOME.CHECK_AT, inline((Instant) null, SQLDataType.INSTANT))
+              .set(UNMATCHED_OUTCOME.ACTOR, CommandSql.ACTOR)
+              .set(UNMATCHED_OUTCOME.REASON, CommandSql.REASON)
+              .where(UNMATCHED_OUTCOME.SCOPE_KEY.eq(SCOPE_KEY))
+              .and(UNMATCHED_OUTCOME.ID.eq(OUTCOME_ID))
+              .and(isTrue(UNMATCHED_OUTCOME.ACKNOWLEDGED_AT.isNull()))
+              .returningResult(UNMATCHED_OUTCOME.SCOPE_KEY));
+
+  private SettlementSql() {}
+
+  static ForeignOperation foreignOperation(Row row) {
+    var foreign = OPEN_FOREIGN_OPERATION;
+    return new Views.ForeignOperation(
+        row.get(foreign.ID),
+        row.get(foreign.SOURCE),
+        Optional.ofNullable(row.get(foreign.REFERENCE)),
+        Optional.ofNullable(row.get(foreign.CODE))
+            .filter(code -> row.get(foreign.KIND) == FactKind.rejected),
+        Optional.ofNullable(row.get(foreign.PROVIDER_KEY)),
+        Optional.ofNullable(row.get(foreign.SCOPE_ID)),
+        List.of(row.get(foreign.CONTRACTS).split(",", -1)),
+        row.get(foreign.RECORDED_AT));
+  }
+
+  private static Statement match() {
+    var keys = ALL_PROVIDER_KEYS;
+    var references = ALL_REFERENCES;
+    Table<?> named =
+        select(references.SCOPE_KEY, references.WORK_ID)
+            .from(references)
+            .where(references.REFERENCE.eq(REFERENCES.field()))
+            .and(PROVIDER_KEYS.field().isNull())
+            .and(isCovered(references.SCOPE_KEY, references.CONTRACT_NAME))
+            .offset(inline(0)) // keeps DISTINCT from favoring the primary keys
+            .asTable("named");
+    Table<?> jobs =
+        select(keys.SCOPE_KEY, keys.WORK_ID)
+            .from(keys)
+            .where(keys.PROVIDER_KEY.eq(PROVIDER_KEYS.field()))
+            .and(isCovered(keys.SCOPE_KEY, keys.CONTRACT_NAME))
+            .unionAll(
+                selectDistinct(column(named, keys.SCOPE_KEY), column(named, keys.WORK_ID))
+                    .from(named)
+                    .limit(inline(2)))
+            .asTable("jobs");
+    return Statement.ofRows(
+        select(LINES.ordinality()).select(jobs.fields()).from(LINES.table(), lateral(jobs)));
+  }
+
+  private static Condition isCovered(Field<Long> scopeKey, Field<String> contract) {
+    return isTrue(SCOPE_KEY.in(inline(ALL_SCOPES), scopeKey).and(contract.eq(any(CONTRACTS))));
+  }
+
+  private static Statement succeeded() {
+    Field<Instant> succeededAt = coalesce(PERMIT.RESOLVED_AT, PERMIT.SETTLED_AT);
+    Field<Boolean> isOfContract =
+        field(
+            select(field(WORK.CONTRACT_NAME.eq(any(CONTRACTS))))
+                .from(WORK)
+                .where(WORK.SCOPE_KEY.eq(SCOPE_KEY))
+                .and(WORK.WORK_ID.eq(PERMIT.WORK_ID)));
+    return Statement.ofRows(
+        select(
+                PERMIT.WORK_ID,
+                when(succeededAt.ge(FROM).and(succeededAt.lt(TO)), isOfContract).as(IS_EXPECTED))
+            .from(PERMIT)
+            .where(PERMIT.SCOPE_KEY.eq(SCOPE_KEY))
+            .and(PERMIT.WORK_ID.gt(AFTER))
+            .and(PERMIT.STATE.eq(inline(PermitState.applied)))
+            .orderBy(PERMIT.WORK_ID)
+            .limit(inline(PAGE_SIZE)));
+  }
+
+  private static Statement describe() {
+    Table<?> job =
+        select(
+                WORK_STATE.WORK_ID,
+                WORK_STATE.CONTRACT_NAME,
+                WORK_STATE.IDEMPOTENCY_KEY,
+                WORK_STATE.REFERENCE)
+            .from(WORK_STATE)
+            .where(WORK_STATE.SCOPE_KEY.eq(SCOPE_KEY))
+            .and(WORK_STATE.WORK_ID.eq(WORK_IDS.field()))
+            .limit(inline(1)) // forces one lookup per job
+            .asTable("found");
+    return Statement.ofRows(
+        select(job.fields()).from(JOBS.table(), lateral(job)).orderBy(JOBS.ordinality()));
+  }
+}

@@ -1,0 +1,88 @@
+package dev.handofffence.internal.operations.settlement;
+
+import dev.handofffence.internal.command.Command;
+import dev.handofffence.internal.command.CommandSql;
+import dev.handofffence.internal.lifecycle.Change;
+import dev.handofffence.internal.lifecycle.MatchSql;
+import dev.handofffence.internal.operations.query.OperatorContext;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.ForeignOperation;
+import dev.handofffence.operator.Settlement;
+import dev.handofffence.operator.SettlementAdmin;
+import dev.handofffence.operator.SettlementLine;
+import dev.handofffence.operator.SettlementResult;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Implements {@link SettlementAdmin}. */
+public record StoreSettlements(OperatorContext context) implements SettlementAdmin {
+
+  @Override
+  public SettlementResult reconcile(
+      Settlement settlement, Stream<SettlementLine> lines, AuditInfo audit) {
+    Command command =
+        context.command("settlement", audit)
+            .withArguments(
+                "contracts=%s from=%s to=%s"
+                    .formatted(
+                        String.join(",", settlement.contracts()),
+                        settlement.from(),
+                        settlement.to()));
+    if (!context.dryRun()) {
+      // The record comes first, because a report commits in many transactions.
+      settlement.scope().ifPresent(context::requireNotMoved);
+      command.execute(
+          context.dataSource(),
+          settlement.scope().orElse(null),
+          Script.of(CommandSql.REQUIRE_DURABLE_COMMIT),
+          new Binds());
+    }
+    try (SortedLines sorted = new SortedLines()) {
+      return new SettlementRun(context, command, settlement, sorted).run(lines);
+    }
+  }
+
+  @Override
+  public List<ForeignOperation> foreignOperations() {
+    context.verifyStore();
+    Binds binds =
+        new Binds()
+            .set(OperatorSql.SCOPE_KEY, MatchSql.ALL_SCOPES)
+            .set(OperatorSql.ROW_LIMIT, OperatorContext.MAX_ROWS);
+    return context
+        .query(OperatorSql.USE_SCOPE, SettlementSql.LIST_FOREIGN, binds)
+        .map(SettlementSql::foreignOperation);
+  }
+
+  @Override
+  public boolean acknowledge(ForeignOperation operation, AuditInfo audit) {
+    operation.scope().ifPresent(context::requireNotMoved);
+    if (context.dryRun()) {
+      return foreignOperations().contains(operation);
+    }
+    Command command =
+        context.command("acknowledge_operation", audit)
+            .withArguments(
+                "id="
+                    + operation.id()
+                    + operation.reference().map(" reference="::concat).orElse(""));
+    Change.Audit by = command.forHistory();
+    Binds binds =
+        new Binds()
+            .set(
+                OperatorSql.SCOPE_KEY,
+                operation.scope().map(ScopeKey::of).orElse(MatchSql.ALL_SCOPES))
+            .set(SettlementSql.OUTCOME_ID, operation.id())
+            .set(CommandSql.ACTOR, by.actor())
+            .set(CommandSql.REASON, by.reason());
+    Script change = CommandSql.BEGIN.then(Script.of(SettlementSql.ACKNOWLEDGE_FOREIGN));
+    return !command
+        .execute(context.dataSource(), operation.scope().orElse(null), change, binds)
+        .of(SettlementSql.ACKNOWLEDGE_FOREIGN)
+        .isEmpty();
+  }
+}

@@ -1,0 +1,345 @@
+package dev.handofffence.internal.operations.view;
+
+import dev.handofffence.Effect;
+import dev.handofffence.Limit;
+import dev.handofffence.operator.ErrorSource;
+import dev.handofffence.operator.FailoverView;
+import dev.handofffence.operator.FlowTarget;
+import dev.handofffence.operator.PermitState;
+import dev.handofffence.operator.ScopeState;
+import dev.handofffence.operator.SettlementLine;
+import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.WorkView;
+import dev.handofffence.store.WorkStore;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * The records behind the public interfaces that document them. Each has the name of its interface,
+ * because a record's {@code toString()} prints that name.
+ */
+public final class Views {
+
+  private Views() {}
+
+  public record AuditEntry(
+      Instant recordedAt,
+      String event,
+      Optional<String> scope,
+      Optional<dev.handofffence.operator.AuditEntry.Job> job,
+      Optional<String> code,
+      Optional<String> reference,
+      Optional<String> actor,
+      Optional<String> reason,
+      Optional<String> login,
+      Optional<String> arguments)
+      implements dev.handofffence.operator.AuditEntry {
+    @Override
+    public String toString() {
+      return "AuditEntry[" + recordedAt + "]";
+    }
+
+    public record Job(UUID workId, String contract, String key, UUID providerKey)
+        implements dev.handofffence.operator.AuditEntry.Job {
+      @Override
+      public String toString() {
+        return "Job[" + workId + "]";
+      }
+    }
+  }
+
+  public record ErrorGroup(
+      String contract,
+      String code,
+      Optional<String> exceptionClass,
+      boolean declined,
+      long attempts,
+      Instant firstAt,
+      Instant lastAt,
+      UUID latestWorkId)
+      implements dev.handofffence.operator.ErrorGroup {}
+
+  public record FailingCall(
+      WorkView work, ErrorSource source, int calls, Instant dueAt, Optional<String> exceptionClass)
+      implements dev.handofffence.operator.FailingCall {
+    public record Count(String contract, ErrorSource source, long count)
+        implements dev.handofffence.operator.FailingCall.Count {}
+  }
+
+  public record FlowWait(dev.handofffence.operator.FlowWait.Reason reason, Optional<Instant> until)
+      implements dev.handofffence.operator.FlowWait {}
+
+  public record ForeignOperation(
+      UUID id,
+      String source,
+      Optional<String> reference,
+      Optional<String> rejectionCode,
+      Optional<UUID> providerKey,
+      Optional<String> scope,
+      List<String> contracts,
+      Instant recordedAt)
+      implements dev.handofffence.operator.ForeignOperation {
+    @Override
+    public String toString() {
+      return "ForeignOperation[" + recordedAt + "]";
+    }
+  }
+
+  public record PauseView(FlowTarget target, Instant pausedAt, String actor, String reason)
+      implements dev.handofffence.operator.PauseView {
+    @Override
+    public String toString() {
+      return target + " paused at " + pausedAt;
+    }
+  }
+
+  public record PermitView(
+      int attempt,
+      int leaseGeneration,
+      PermitState state,
+      Instant grantedAt,
+      Optional<Instant> handedOffAt,
+      Optional<Instant> settledAt,
+      Optional<String> code,
+      Optional<String> reference,
+      Optional<String> destination,
+      Optional<String> worker)
+      implements dev.handofffence.operator.PermitView {}
+
+  public record ProviderView(
+      FlowTarget target,
+      List<String> contracts,
+      Limit limit,
+      boolean overridden,
+      int running,
+      Optional<dev.handofffence.operator.FlowWait> waiting)
+      implements dev.handofffence.operator.ProviderView {}
+
+  public record ScheduleView(
+      String scope,
+      String name,
+      String contract,
+      String timing,
+      Optional<String> currentPeriod,
+      boolean declared,
+      dev.handofffence.operator.ScheduleView.Status status,
+      Instant nextRunAt,
+      Optional<Instant> lastRunAt,
+      Optional<UUID> lastWorkId,
+      long skippedRuns,
+      Optional<Instant> lastSkippedAt,
+      Optional<String> error,
+      Optional<String> warning)
+      implements dev.handofffence.operator.ScheduleView {
+    @Override
+    public String toString() {
+      return "ScheduleView[" + contract + ", " + timing + ", " + status + "]";
+    }
+
+    public record Count(
+        String contract,
+        dev.handofffence.operator.ScheduleView.Status status,
+        long count,
+        long skippedRuns)
+        implements dev.handofffence.operator.ScheduleView.Count {}
+  }
+
+  public record ScopeView(
+      String scope,
+      ScopeState state,
+      Instant changedAt,
+      Optional<String> changedBy,
+      Optional<String> changeReason)
+      implements dev.handofffence.operator.ScopeView {
+    @Override
+    public String toString() {
+      return "ScopeView[state=" + state + "]";
+    }
+  }
+
+  public record SearchResult(List<WorkView> jobs, Optional<UUID> next)
+      implements dev.handofffence.operator.SearchResult {
+    public SearchResult {
+      jobs = List.copyOf(jobs);
+    }
+  }
+
+  public record SettlementResult(
+      long lines,
+      long resolved,
+      List<dev.handofffence.operator.SettlementResult.Job> duplicates,
+      List<SettlementLine> withoutJob,
+      List<dev.handofffence.operator.SettlementResult.Job> missing,
+      List<dev.handofffence.operator.SettlementResult.Job> contradicted)
+      implements dev.handofffence.operator.SettlementResult {
+    public SettlementResult {
+      duplicates = List.copyOf(duplicates);
+      withoutJob = List.copyOf(withoutJob);
+      missing = List.copyOf(missing);
+      contradicted = List.copyOf(contradicted);
+    }
+
+    @Override
+    public String toString() {
+      return "SettlementResult[lines=%d, resolved=%d, duplicates=%d, withoutJob=%d, missing=%d, contradicted=%d]"
+          .formatted(
+              lines,
+              resolved,
+              duplicates.size(),
+              withoutJob.size(),
+              missing.size(),
+              contradicted.size());
+    }
+
+    public record Job(
+        String scope, String contract, String key, UUID workId, List<String> references)
+        implements dev.handofffence.operator.SettlementResult.Job {
+      @Override
+      public String toString() {
+        return "Job[" + workId + "]";
+      }
+    }
+  }
+
+  public record WorkConflict(
+      WorkView work,
+      int number,
+      dev.handofffence.operator.WorkConflict.Kind kind,
+      Instant recordedAt,
+      String source,
+      Optional<String> reference,
+      Optional<String> result)
+      implements dev.handofffence.operator.WorkConflict {
+    @Override
+    public String toString() {
+      return "WorkConflict[" + work.workId() + " " + kind + "]";
+    }
+  }
+
+  public record WorkCount(
+      String contract,
+      WorkStatus status,
+      Optional<String> code,
+      Effect effect,
+      long count,
+      Duration age,
+      Duration unpausedAge,
+      Duration failingFor)
+      implements dev.handofffence.operator.WorkCount {
+    @Override
+    public String toString() {
+      return String.format(
+          Locale.ROOT,
+          "%s %s%s %,d, oldest %02d:%02d:%02d",
+          contract,
+          status,
+          code.map(text -> " " + text).orElse(""),
+          count,
+          age.toHours(),
+          age.toMinutesPart(),
+          age.toSecondsPart());
+    }
+  }
+
+  public record WorkDetails(
+      WorkView work,
+      List<dev.handofffence.operator.PermitView> permits,
+      List<dev.handofffence.operator.WorkHistoryEntry> history,
+      Effect effect,
+      Optional<String> reference)
+      implements dev.handofffence.operator.WorkDetails {
+    public WorkDetails {
+      permits = List.copyOf(permits);
+      history = List.copyOf(history);
+    }
+
+    @Override
+    public String toString() {
+      return work.toString();
+    }
+  }
+
+  public record WorkError(
+      Instant recordedAt,
+      ErrorSource source,
+      int number,
+      String exceptionClass,
+      String message,
+      String stackTrace)
+      implements dev.handofffence.operator.WorkError {
+    @Override
+    public String toString() {
+      return "WorkError[" + source + " " + number + ", " + exceptionClass + "]";
+    }
+  }
+
+  public record WorkHistoryEntry(
+      Instant recordedAt,
+      String event,
+      int leaseGeneration,
+      Optional<String> code,
+      Optional<String> actor,
+      Optional<String> reason)
+      implements dev.handofffence.operator.WorkHistoryEntry {
+    @Override
+    public String toString() {
+      return "WorkHistoryEntry[" + event + code.map(text -> ":" + text).orElse("") + "]";
+    }
+  }
+
+  public record WorkStatistics(
+      Instant readAt,
+      List<dev.handofffence.operator.WorkStatistics.Bucket> buckets,
+      List<dev.handofffence.operator.ErrorGroup> errors,
+      Instant countedAt,
+      List<dev.handofffence.operator.WorkCount> unfinished,
+      List<dev.handofffence.operator.FailingCall.Count> failingCalls,
+      Optional<Long> earlierBacklog,
+      List<String> contracts,
+      Optional<Instant> purgedAt)
+      implements dev.handofffence.operator.WorkStatistics {
+    public WorkStatistics {
+      buckets = List.copyOf(buckets);
+      errors = List.copyOf(errors);
+      unfinished = List.copyOf(unfinished);
+      failingCalls = List.copyOf(failingCalls);
+      contracts = List.copyOf(contracts);
+    }
+
+    public record Bucket(
+        Instant start, long succeeded, long errors, long declined, Optional<Long> backlog)
+        implements dev.handofffence.operator.WorkStatistics.Bucket {}
+  }
+
+  public record WorkerView(
+      UUID workerId,
+      String displayName,
+      UUID epoch,
+      int schemaVersion,
+      Instant startedAt,
+      Duration sinceHeartbeat,
+      Duration heartbeatInterval,
+      Optional<Instant> drainRequestedAt,
+      Optional<Instant> stoppedAt,
+      List<Integer> sessions)
+      implements dev.handofffence.operator.WorkerView {}
+
+  public record WorkerAnswer(
+      UUID workerId, String name, Optional<Instant> lastSeenAt, FailoverView.Answer answer)
+      implements FailoverView.WorkerAnswer {}
+
+  public record RetentionResult(
+      long examined,
+      long removedWork,
+      long removedKeys,
+      long removedCommands,
+      long removedWorkers,
+      boolean complete)
+      implements dev.handofffence.store.RetentionResult {}
+
+  public record Finding(String message, String fix) implements WorkStore.Finding {}
+}

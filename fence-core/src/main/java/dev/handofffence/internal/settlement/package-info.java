@@ -1,5 +1,0 @@
-/** Checks the store against settlement reports. The rules are in {@code lifecycle}. */
-@NullMarked
-package dev.handofffence.internal.settlement;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The implementations of the read-only values that operators and store owners receive. */
-@NullMarked
-package dev.handofffence.internal.view;
-
-import org.jspecify.annotations.NullMarked;

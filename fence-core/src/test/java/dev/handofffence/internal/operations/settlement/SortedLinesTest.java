@@ -1,0 +1,37 @@
+package dev.handofffence.internal.operations.settlement;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.internal.lifecycle.JobKey;
+import dev.handofffence.operator.SettlementLine;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Tests the external sort with more lines than it holds in memory. */
+class SortedLinesTest {
+
+  @Test
+  void linesFromSeveralFiles_areGroupedByJobInTheOrderOfPostgresql() {
+    int jobs = 45_000;
+    List<UUID> ids =
+        IntStream.range(0, jobs).mapToObj(n -> new UUID(n * 0x9E3779B97F4A7C15L, n)).toList();
+    try (SortedLines lines = new SortedLines()) {
+      ids.forEach(id -> lines.add(JobKey.of(1, id), SettlementLine.applied("é" + id)));
+      ids.forEach(id -> lines.add(JobKey.of(1, id), SettlementLine.rejected("r" + id, "code")));
+      lines.finish();
+
+      assertThat(lines.peek(0)).isNull();
+      for (String text : ids.stream().map(UUID::toString).sorted().toList()) {
+        UUID id = UUID.fromString(text);
+        assertThat(lines.take(JobKey.of(1, id)))
+            .isEqualTo(
+                Set.of(
+                    SettlementLine.applied("é" + id), SettlementLine.rejected("r" + id, "code")));
+      }
+      assertThat(lines.peek(1)).isNull();
+    }
+  }
+}
