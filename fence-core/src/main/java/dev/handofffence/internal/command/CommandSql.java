@@ -57,26 +57,26 @@ public final class CommandSql {
    * The number of changes to record for a target. It is 0 or 1, except for the commands that
    * disable or move a scope, which record a number of jobs.
    */
-  static final Param<Long> AFFECTED = param("affected", SQLDataType.BIGINT);
+  public static final Param<Long> AFFECTED = param("affected", SQLDataType.BIGINT);
 
   static final Param<String> KIND = param("kind", SQLDataType.VARCHAR);
   public static final Param<String> ACTOR = param("actor", SQLDataType.VARCHAR);
   public static final Param<String> REASON = param("reason", SQLDataType.VARCHAR);
   static final Param<String> ARGUMENTS = param("arguments", SQLDataType.CLOB);
-  static final Param<byte[]> FINGERPRINT = param("fingerprint", SQLDataType.BLOB);
+  public static final Param<byte[]> FINGERPRINT = param("fingerprint", SQLDataType.BLOB);
 
   /**
    * The ID under which a command is stored for one target, and the job ID if the target is a job.
    */
-  record Target(String commandId, UUID workId) {}
+  public record Target(String commandId, UUID workId) {}
 
   private static final ArrayColumn<Target, String> COMMAND_IDS =
       ArrayColumn.of("target", "command_id", SQLDataType.VARCHAR, Target::commandId);
-  static final ArrayColumn<Target, UUID> WORK_IDS =
+  public static final ArrayColumn<Target, UUID> WORK_IDS =
       ArrayColumn.of("target", "work_id", SQLDataType.UUID, Target::workId);
 
   /** The targets of a command, which are bound as arrays and queried as a table. */
-  static final ArrayTable<Target> TARGETS = new ArrayTable<>(List.of(COMMAND_IDS, WORK_IDS));
+  public static final ArrayTable<Target> TARGETS = new ArrayTable<>(List.of(COMMAND_IDS, WORK_IDS));
 
   /**
    * The maximum wait for a lock. It is long enough to wait for a handoff in progress, which keeps
@@ -117,10 +117,10 @@ public final class CommandSql {
   /**
    * Reads the store identity, the earlier executions of the command, and the state of the scope.
    */
-  static final Script READ = Script.of(StoreSql.READ, PREVIOUS_COMMANDS, SCOPE_STATE);
+  public static final Script READ = Script.of(StoreSql.READ, PREVIOUS_COMMANDS, SCOPE_STATE);
 
   /** Inserts the command's audit records, one per target. */
-  static final Script RECORD = Script.of(insertCommands());
+  public static final Script RECORD = Script.of(insertCommands());
 
   private static final Statement PROVIDER_KEY =
       Statement.ofRows(select(WORK.PROVIDER_KEY).from(WORK).where(OperatorSql.isBoundJob(WORK)));
@@ -163,19 +163,19 @@ public final class CommandSql {
   }
 
   /** Returns whether {@link #READ} found that the scope is disabled. */
-  static boolean isScopeDisabled(Results results) {
+  public static boolean isScopeDisabled(Results results) {
     return results.of(SCOPE_STATE).stream().anyMatch(row -> row.get(SCOPE.DISABLED_AT) != null);
   }
 
   /** Returns whether {@link #READ} found that the scope is marked as moved. */
-  static boolean isScopeMoved(Results results) {
+  public static boolean isScopeMoved(Results results) {
     return results.of(SCOPE_STATE).stream().anyMatch(row -> row.get(SCOPE.MOVED_AT) != null);
   }
 
   /**
    * Returns whether {@link #READ} found a moved scope whose erasure has begun, which disables it.
    */
-  static boolean isMovedScopeErased(Results results) {
+  public static boolean isMovedScopeErased(Results results) {
     Row scope = results.of(SCOPE_STATE).single();
     Instant disabledAt = scope.get(SCOPE.DISABLED_AT);
     return isScopeMoved(results)
@@ -184,7 +184,7 @@ public final class CommandSql {
   }
 
   /** Inserts a history entry for each row of {@code changed}. */
-  static CommonTableExpression<?> insertHistory(Table<?> changed, Field<String> code) {
+  public static CommonTableExpression<?> insertHistory(Table<?> changed, Field<String> code) {
     Field<Integer> generation = column(changed, DISPATCH.LEASE_GENERATION);
     Field<UUID> workId = column(changed, DISPATCH.WORK_ID);
     return name("audit")

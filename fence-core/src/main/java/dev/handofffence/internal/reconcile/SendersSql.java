@@ -58,29 +58,29 @@ public final class SendersSql {
   private static final Field<Boolean> IS_OVERDUE = named("is_overdue", SQLDataType.BOOLEAN);
 
   /** The worker's name, or else its ID. */
-  static final Field<String> NAME = named("sender_name", SQLDataType.CLOB);
+  public static final Field<String> NAME = named("sender_name", SQLDataType.CLOB);
 
   /**
    * When the last lease that the store has lost track of must have ended. Null if there is none.
    */
-  static final Field<Instant> LEASE_END = named("lease_end", SQLDataType.INSTANT);
+  public static final Field<Instant> LEASE_END = named("lease_end", SQLDataType.INSTANT);
 
   /**
    * Whether the job in {@code dispatch} is running. A copy of the database has no sessions of the
    * original's workers, so there it is enough for a lease to expire.
    */
-  static final Condition IS_RUNNING =
+  public static final Condition IS_RUNNING =
       DISPATCH
           .STATE
           .eq(inline(DispatchState.leased))
           .and(DISPATCH.LEASE_EXPIRES_AT.gt(NOW).or(isConnected(DISPATCH.LEASE_OWNER)));
 
-  static final Statement OF_SCOPE = ofScope();
+  public static final Statement OF_SCOPE = ofScope();
 
-  public static final Param<UUID> PROVIDER_KEY = param("provider_key", SQLDataType.UUID);
+  static final Param<UUID> PROVIDER_KEY = param("provider_key", SQLDataType.UUID);
 
   /** Finds the workers that may still be running an attempt of one job. */
-  public static final Statement OF_JOB = ofJob();
+  static final Statement OF_JOB = ofJob();
 
   private SendersSql() {}
 

@@ -14,7 +14,7 @@ import java.util.HexFormat;
  * @param declaration the entry in {@code worker.declarations}: the word "schedule", the original
  *     name and a digest of the definition
  */
-record DeclaredSchedule(Schedule schedule, NewWork template, String declaration) {
+public record DeclaredSchedule(Schedule schedule, NewWork template, String declaration) {
   static DeclaredSchedule of(Schedule schedule, NewWork template) {
     byte[] digest =
         new CanonicalDigest("handoff-fence-schedule-1")
@@ -34,7 +34,7 @@ record DeclaredSchedule(Schedule schedule, NewWork template, String declaration)
   }
 
   /** Whether a declaration names a stored schedule. */
-  static boolean isAbout(String declaration, Row schedule) {
+  public static boolean isAbout(String declaration, Row schedule) {
     String newName = schedule.get(SCHEDULE.NEW_NAME);
     return declaration.startsWith(prefix(schedule.get(SCHEDULE.NAME)))
         || (newName != null && declaration.startsWith(prefix(newName)));

@@ -14,6 +14,7 @@ import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.Locale;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Calculates when a schedule runs, from a calendar rule, a cron expression or a fixed interval. */
@@ -158,6 +159,27 @@ public final class Recurrence {
 
   public boolean isCalendar() {
     return calendar != null;
+  }
+
+  /** Whether a stored schedule is a calendar schedule whose current period already has a run. */
+  public static boolean hasRunInCurrentPeriod(Row schedule, Instant now) {
+    CalendarRule rule = of(schedule).calendarRule();
+    return rule != null && rule.hasRun(rule.periodAt(now), schedule);
+  }
+
+  /**
+   * Returns the label of a calendar schedule's current period. Returns empty for other schedules,
+   * and if this JVM does not know the zone, because the schedule must stay visible to operators.
+   */
+  public static Optional<String> currentPeriod(String expression, String zone, Instant now) {
+    try {
+      return zone.isEmpty()
+          ? Optional.empty()
+          : Optional.ofNullable(CalendarRule.parse(expression, ZoneId.of(zone)))
+              .map(rule -> rule.periodAt(now).label());
+    } catch (DateTimeException e) {
+      return Optional.empty();
+    }
   }
 
   @Nullable CalendarRule calendarRule() {

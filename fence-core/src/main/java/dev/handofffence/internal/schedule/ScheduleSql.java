@@ -60,7 +60,7 @@ public final class ScheduleSql {
    * The database's current time plus the schedule's {@code clock_offset}. That column is zero
    * unless a test has advanced the time with the {@code fence-test} module.
    */
-  static final Field<Instant> NOW = Times.plus(clock(), SCHEDULE.CLOCK_OFFSET);
+  public static final Field<Instant> NOW = Times.plus(clock(), SCHEDULE.CLOCK_OFFSET);
 
   /** When a worker next looks at a schedule whose next run is {@link #NEXT_AT}. */
   static final Field<Instant> DUE_AT =
@@ -130,7 +130,7 @@ public final class ScheduleSql {
   private ScheduleSql() {}
 
   /** Matches the schedule that has an original or new name. */
-  static Condition hasName(Field<Long> scopeKey, Field<String> name) {
+  public static Condition hasName(Field<Long> scopeKey, Field<String> name) {
     var renamed = SCHEDULE.as("renamed");
     Field<String> originalName =
         field(

@@ -40,7 +40,7 @@ public final class IntegritySql {
   }
 
   /** Checks the system catalog and all jobs. */
-  static List<String> fullScan(Connection connection) throws SQLException {
+  public static List<String> fullScan(Connection connection) throws SQLException {
     return problems(connection, true);
   }
 

@@ -27,7 +27,7 @@ import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
 /**
- * The parameters, expressions and conversions that the statements of this package share.
+ * The parameters, expressions and conversions that commands, reconcilers and searches share.
  *
  * <p>Row-level security hides all jobs until a transaction declares which scopes it uses. Each
  * query that reads jobs must therefore be preceded by either {@link #USE_SCOPE} or {@link
@@ -68,7 +68,7 @@ public final class OperatorSql {
   public static final Statement USE_SCOPE = configure(StoreSql.setScope(SCOPE_KEY));
 
   /** Like {@link #USE_SCOPE}, for all scopes in {@link #BATCH_SCOPE_KEYS}. */
-  static final Statement USE_SCOPE_BATCH =
+  public static final Statement USE_SCOPE_BATCH =
       configure(
           SessionSettings.setLocally(StoreSql.SCOPES, BATCH_SCOPE_KEYS.cast(SQLDataType.VARCHAR)));
 

@@ -27,7 +27,7 @@ import java.util.UUID;
  * An {@link OperatorFixture} that lets a test perform a worker's steps one at a time: lease a job,
  * record its outcome, recover its expired lease, or reconcile it.
  */
-final class LeaseFixture extends OperatorFixture {
+public final class LeaseFixture extends OperatorFixture {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
 
@@ -37,7 +37,7 @@ final class LeaseFixture extends OperatorFixture {
    * Reserves an unfinished job for a reconciler call, regardless of its state. Unlike a regular
    * claim, this starts no attempt.
    */
-  AmbiguousWork claimForReconciliation(String scope, UUID work) {
+  public AmbiguousWork claimForReconciliation(String scope, UUID work) {
     String reconcileAt = store.dispatch(work, "coalesce(quote_literal(reconcile_at), 'NULL')");
     store.change("dispatch", work, "reconcile_at = '-infinity'");
     try (Connection runtime = store.runtime().getConnection()) {
@@ -51,18 +51,18 @@ final class LeaseFixture extends OperatorFixture {
     }
   }
 
-  CommandResult reconcile(
+  public CommandResult reconcile(
       AmbiguousWork claimed, WorkContract<String, String> contract, Evidence<String> outcome) {
     return new ReconciliationWriter(identityOf(store), store.runtime())
         .record(claimed, contract, contract.destination(), outcome);
   }
 
-  Claim lease(String scope, UUID work) {
+  public Claim lease(String scope, UUID work) {
     return Internals.claim(store, scope, work, worker);
   }
 
   /** Records the outcome of the claim's attempt and returns the job's next state. */
-  NextState finish(Claim claim, Exit exit) {
+  public NextState finish(Claim claim, Exit exit) {
     AttemptOutcome outcome =
         exit == Exit.SUCCEEDED
             ? Outcomes.succeeded(claim, new byte[] {'x'})

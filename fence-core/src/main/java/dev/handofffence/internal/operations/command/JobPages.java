@@ -5,6 +5,7 @@ import static dev.handofffence.internal.store.OperatorSql.NO_WORK;
 import static dev.handofffence.internal.store.OperatorSql.ROW_LIMIT;
 import static dev.handofffence.internal.store.OperatorSql.WORK_ID;
 
+import dev.handofffence.internal.command.CommandSql;
 import dev.handofffence.internal.lifecycle.Job;
 import dev.handofffence.internal.lifecycle.JobKey;
 import dev.handofffence.internal.lifecycle.Jobs;

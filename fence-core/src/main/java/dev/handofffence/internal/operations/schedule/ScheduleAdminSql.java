@@ -18,8 +18,7 @@ import static org.jooq.impl.DSL.update;
 import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.internal.operations.view.Views;
-import dev.handofffence.internal.schedule.CalendarRule;
-import dev.handofffence.internal.schedule.FiringSql;
+import dev.handofffence.internal.schedule.Recurrence;
 import dev.handofffence.internal.schedule.ScheduleSql;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
@@ -27,10 +26,8 @@ import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.ScheduleView;
-import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.ZoneId;
 import java.util.Optional;
 import org.jooq.Condition;
 import org.jooq.Field;
@@ -43,6 +40,8 @@ final class ScheduleAdminSql {
 
   /** The schedule name in a command, or the search text in {@link #LIST}. */
   static final Param<String> NAME = param("name", SQLDataType.CLOB);
+
+  static final Field<Instant> LOCKED_AT = ScheduleSql.NOW.as("now");
 
   private static final Condition IS_TARGET = ScheduleSql.hasName(SCOPE_KEY, NAME);
   private static final Field<String> STATUS =
@@ -74,7 +73,7 @@ final class ScheduleAdminSql {
   static final Statement LOCK =
       Statement.ofRows(
           select(SCHEDULE.fields())
-              .select(FiringSql.NOW)
+              .select(LOCKED_AT)
               .from(SCHEDULE)
               .where(IS_TARGET)
               .and(
@@ -126,18 +125,6 @@ final class ScheduleAdminSql {
                 .returningResult(SCHEDULE.SCOPE_KEY)));
   }
 
-  /** A schedule must stay visible even if this JVM does not know its zone. */
-  private static Optional<String> currentPeriod(String expression, String zone, Instant now) {
-    try {
-      return zone.isEmpty()
-          ? Optional.empty()
-          : Optional.ofNullable(CalendarRule.parse(expression, ZoneId.of(zone)))
-              .map(rule -> rule.periodAt(now).label());
-    } catch (DateTimeException e) {
-      return Optional.empty();
-    }
-  }
-
   static ScheduleView view(Row row) {
     String expression = row.get(ALL_SCHEDULES.EXPRESSION);
     String zone = row.get(ALL_SCHEDULES.ZONE);
@@ -149,7 +136,7 @@ final class ScheduleAdminSql {
         zone.isEmpty()
             ? "every " + Arguments.format(Duration.parse(expression))
             : expression + " " + zone,
-        currentPeriod(expression, zone, row.get(ALL_SCHEDULES.READ_AT)),
+        Recurrence.currentPeriod(expression, zone, row.get(ALL_SCHEDULES.READ_AT)),
         row.get(ALL_SCHEDULES.DECLARED),
         ScheduleView.Status.valueOf(row.get(STATUS)),
         row.get(ALL_SCHEDULES.NEXT_AT),

@@ -9,9 +9,7 @@ import dev.handofffence.Problem;
 import dev.handofffence.internal.command.Command;
 import dev.handofffence.internal.operations.command.SettingCommand;
 import dev.handofffence.internal.operations.query.OperatorContext;
-import dev.handofffence.internal.schedule.CalendarRule;
 import dev.handofffence.internal.schedule.DeclaredSchedule;
-import dev.handofffence.internal.schedule.FiringSql;
 import dev.handofffence.internal.schedule.Recurrence;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
@@ -22,6 +20,7 @@ import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.ScheduleAdmin;
 import dev.handofffence.operator.ScheduleView;
+import java.time.Instant;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
@@ -53,11 +52,8 @@ public record StoreSchedules(OperatorContext context) implements ScheduleAdmin {
         name,
         (locked, binds) -> {
           Row schedule = locked.of(ScheduleAdminSql.LOCK).single();
-          CalendarRule calendar = Recurrence.of(schedule).calendarRule();
-          binds.set(
-              ScheduleAdminSql.MAY_RUN,
-              calendar == null
-                  || !calendar.hasRun(calendar.periodAt(schedule.get(FiringSql.NOW)), schedule));
+          Instant now = schedule.get(ScheduleAdminSql.LOCKED_AT);
+          binds.set(ScheduleAdminSql.MAY_RUN, !Recurrence.hasRunInCurrentPeriod(schedule, now));
         });
   }
 
