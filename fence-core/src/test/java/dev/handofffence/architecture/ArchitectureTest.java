@@ -108,15 +108,22 @@ class ArchitectureTest {
           .ignoreDependency(DescribedPredicate.alwaysTrue(), resideInAPackage("..validation"))
           .ignoreDependency(ENTRY_POINTS, resideInAPackage(INTERNAL));
 
+  /** The operator code, and the two public interfaces whose factories lead to it. */
+  private static final DescribedPredicate<JavaClass> OPERATOR_CODE =
+      resideInAPackage(BASE + ".internal.operations..")
+          .or(JavaClass.Predicates.belongToAnyOf(WorkOperator.class, WorkStore.class));
+
+  /**
+   * The rule applies to every other class, including the public values in the {@code operator} and
+   * {@code store} packages. No class is therefore left through which an indirect route could lead.
+   */
   @ArchTest
-  static final ArchRule workersAndEnqueueing_doNotDependOnQueries =
+  static final ArchRule paymentPath_cannotReachOperatorCode =
       noClasses()
-          .that()
-          .resideInAnyPackage(
-              "..internal.worker", "..internal.enqueue", "..internal.claim", "..internal.lifecycle")
+          .that(DescribedPredicate.not(OPERATOR_CODE))
           .should()
-          .dependOnClassesThat()
-          .resideInAPackage("..internal.query");
+          .dependOnClassesThat(OPERATOR_CODE)
+          .because("the fence, the queue and the worker must work without operator code");
 
   @ArchTest
   static final ArchRule sql_isDefinedInSqlClasses =

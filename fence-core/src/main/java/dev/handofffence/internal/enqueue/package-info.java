@@ -1,4 +1,8 @@
-/** Inserts jobs, in the transaction of the application or in batches. */
+/**
+ * Encodes requests and inserts jobs, in the transaction of the application or in batches. It also
+ * holds the queue's transactions and listeners. Changes to an existing job belong in {@code
+ * command} or {@code claim}.
+ */
 @NullMarked
 package dev.handofffence.internal.enqueue;
 

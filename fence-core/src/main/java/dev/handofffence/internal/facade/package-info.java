@@ -1,6 +1,6 @@
 /**
- * The implementations of {@link dev.handofffence.WorkQueue} and {@link
- * dev.handofffence.operator.WorkOperator}, which delegate to the feature packages.
+ * Implements {@link dev.handofffence.WorkQueue} and its builder. A class belongs here only if it
+ * connects that API to the packages that do the work.
  */
 @NullMarked
 package dev.handofffence.internal.facade;

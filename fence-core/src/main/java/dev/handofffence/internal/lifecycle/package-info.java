@@ -3,6 +3,8 @@
  * effect from the job's facts, and {@link dev.handofffence.internal.lifecycle.Transition} derives
  * the next state. Both are pure functions. {@link dev.handofffence.internal.lifecycle.Jobs} reads
  * their input and writes their result.
+ *
+ * <p>Every rule about a job's effect or state belongs here, whichever feature needs it.
  */
 @NullMarked
 package dev.handofffence.internal.lifecycle;

@@ -1,4 +1,7 @@
-/** Exception redaction and rate-limited outage logs. */
+/**
+ * Exception redaction, events for listeners and rate-limited logs. Only logging code that several
+ * packages share belongs here.
+ */
 @NullMarked
 package dev.handofffence.internal.log;
 

@@ -1,4 +1,7 @@
-/** Stores and fires schedules, and calculates their planned times. */
+/**
+ * Stores and fires schedules, and calculates their planned times. The operator's queries and
+ * commands belong in {@code operations.schedule}.
+ */
 @NullMarked
 package dev.handofffence.internal.schedule;
 

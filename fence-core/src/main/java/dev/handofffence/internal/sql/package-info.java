@@ -1,5 +1,6 @@
 /**
  * Renders jOOQ statements once, executes several of them per round trip, and decodes the results.
+ * The statements of a feature belong in that feature's package.
  *
  * <p>Declare parameters, result columns and statements as constants of a class named {@code *Sql}:
  *

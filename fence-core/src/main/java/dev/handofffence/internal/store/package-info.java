@@ -1,4 +1,8 @@
-/** Store identity and validation, identifiers, job lookup and worker notifications. */
+/**
+ * What all features need to know about a store: its identity and integrity, the keys of scopes and
+ * jobs, the encryption of stored values, job lookup and worker notifications. Deployment and
+ * maintenance belong in {@code operations.admin}.
+ */
 @NullMarked
 package dev.handofffence.internal.store;
 

@@ -1,4 +1,7 @@
-/** Thread creation, waiting and backoff. */
+/**
+ * Thread creation, waiting and backoff. No other internal package creates a thread. What the
+ * threads do belongs in their callers.
+ */
 @NullMarked
 package dev.handofffence.internal.thread;
 

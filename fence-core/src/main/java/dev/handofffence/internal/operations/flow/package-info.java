@@ -1,4 +1,7 @@
-/** The operator's view of pauses and provider limits. Claims enforce them. */
+/**
+ * The operator's queries and commands for pauses and provider limits. Their enforcement belongs in
+ * {@code claim}.
+ */
 @NullMarked
 package dev.handofffence.internal.operations.flow;
 
