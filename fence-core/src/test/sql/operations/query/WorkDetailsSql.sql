@@ -425,7 +425,7 @@ where (
 order by durable.permit.lease_generation desc
 fetch next 100 rows only;
 
--- WorkDetailsSql.READ[0]: OperatorSql.USE_SCOPE
+-- WorkDetailsSql.READ[0]: ScopedSql.USE_SCOPE
 -- WorkDetailsSql.READ[1]: WorkDetailsSql.PERMITS
 -- WorkDetailsSql.READ[2]: WorkDetailsSql.HISTORY
 -- WorkDetailsSql.READ[3]: WorkDetailsSql.JOB

@@ -7,9 +7,9 @@ import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_EVENT;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.sameColumn;
-import static dev.handofffence.internal.store.OperatorSql.NO_WORK;
-import static dev.handofffence.internal.store.OperatorSql.SCOPE_ID;
-import static dev.handofffence.internal.store.OperatorSql.SCOPE_KEY;
+import static dev.handofffence.internal.store.ScopedSql.NO_WORK;
+import static dev.handofffence.internal.store.ScopedSql.SCOPE_ID;
+import static dev.handofffence.internal.store.ScopedSql.SCOPE_KEY;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.insertInto;
 import static org.jooq.impl.DSL.lateral;
@@ -31,7 +31,7 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
-import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.internal.store.StoreSql;
 import java.sql.Connection;
@@ -90,7 +90,7 @@ public final class CommandSql {
    */
   public static final Script BEGIN =
       Script.of(
-          OperatorSql.configure(
+          ScopedSql.configure(
               SessionSettings.setLocally("lock_timeout", inline(LOCK_TIMEOUT)),
               StoreSql.durableCommit(),
               StoreSql.EPOCH_LOCK,
@@ -123,13 +123,13 @@ public final class CommandSql {
   public static final Script RECORD = Script.of(insertCommands());
 
   private static final Statement PROVIDER_KEY =
-      Statement.ofRows(select(WORK.PROVIDER_KEY).from(WORK).where(OperatorSql.isBoundJob(WORK)));
+      Statement.ofRows(select(WORK.PROVIDER_KEY).from(WORK).where(ScopedSql.isBoundJob(WORK)));
 
   private CommandSql() {}
 
   /** Reads the provider key of a job that the transaction has locked. */
   static UUID providerKey(Connection transaction, long scopeKey, UUID workId) throws SQLException {
-    Binds binds = new Binds().set(SCOPE_KEY, scopeKey).set(OperatorSql.WORK_ID, workId);
+    Binds binds = new Binds().set(SCOPE_KEY, scopeKey).set(ScopedSql.WORK_ID, workId);
     return RoundTrip.execute(
             transaction, Script.of(PlannerSql.OVERRIDE, PROVIDER_KEY, PlannerSql.RESTORE), binds)
         .of(PROVIDER_KEY)
@@ -144,10 +144,10 @@ public final class CommandSql {
         select(id)
             .from(table)
             .where(sameColumn(table, WORK.SCOPE_KEY).eq(SCOPE_KEY))
-            .and(id.gt(OperatorSql.WORK_ID))
+            .and(id.gt(ScopedSql.WORK_ID))
             .and(condition)
             .orderBy(id)
-            .limit(OperatorSql.ROW_LIMIT));
+            .limit(ScopedSql.ROW_LIMIT));
   }
 
   /** Whether {@link #READ} found the scope, and not another one with the same key. */
@@ -190,7 +190,7 @@ public final class CommandSql {
     return name("audit")
         .as(
             new InsertSelect()
-                .set(WORK_EVENT.RECORDED_AT, OperatorSql.NOW)
+                .set(WORK_EVENT.RECORDED_AT, ScopedSql.NOW)
                 .set(WORK_EVENT.SCOPE_KEY, SCOPE_KEY)
                 .set(WORK_EVENT.LEASE_GENERATION, generation)
                 .set(WORK_EVENT.WORK_ID, workId)

@@ -2,7 +2,7 @@ package dev.handofffence.internal.operations;
 
 import static dev.handofffence.generated.Tables.COUNT_FAILING_CALLS;
 import static dev.handofffence.generated.Tables.COUNT_JOBS;
-import static dev.handofffence.internal.store.OperatorSql.WORK_ID;
+import static dev.handofffence.internal.store.ScopedSql.WORK_ID;
 
 import dev.handofffence.Encryption;
 import dev.handofffence.Evidence;
@@ -37,7 +37,7 @@ import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.store.Identifiers;
-import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.AuditEntry;
@@ -144,14 +144,14 @@ public final class StoreOperator implements WorkOperator {
   @Override
   public List<WorkView> listInOrder(String scope, String orderingKey, int limit) {
     Binds binds =
-        OperatorSql.binds(Identifiers.check("scope", scope))
+        ScopedSql.binds(Identifiers.check("scope", scope))
             .set(WorkDetailsSql.ORDERING_KEY, Identifiers.key("orderingKey", orderingKey))
             .set(
-                OperatorSql.ROW_LIMIT,
+                ScopedSql.ROW_LIMIT,
                 Arguments.between("limit", limit, 1, OperatorContext.MAX_ROWS));
     context.requireNotMoved(scope);
     return WorkViewSql.views(
-        context, context.query(OperatorSql.USE_SCOPE, WorkDetailsSql.IN_ORDER, binds));
+        context, context.query(ScopedSql.USE_SCOPE, WorkDetailsSql.IN_ORDER, binds));
   }
 
   @Override
@@ -164,7 +164,7 @@ public final class StoreOperator implements WorkOperator {
   public Optional<WorkContent> content(WorkView work) {
     context.requireNotMoved(work.scope());
     return context
-        .query(OperatorSql.USE_SCOPE, WorkDetailsSql.CONTENT, OperatorSql.binds(work))
+        .query(ScopedSql.USE_SCOPE, WorkDetailsSql.CONTENT, ScopedSql.binds(work))
         .optional()
         .flatMap(row -> StoredContent.of(context, work, row));
   }
@@ -178,7 +178,7 @@ public final class StoreOperator implements WorkOperator {
   public List<WorkError> errors(WorkView work) {
     context.requireNotMoved(work.scope());
     Rows errors =
-        context.query(OperatorSql.USE_SCOPE, WorkDetailsSql.ERRORS, OperatorSql.binds(work));
+        context.query(ScopedSql.USE_SCOPE, WorkDetailsSql.ERRORS, ScopedSql.binds(work));
     StoreCipher cipher = context.cipher();
     return errors.map(row -> WorkDetailsSql.error(row, cipher));
   }

@@ -8,11 +8,11 @@ import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
-import static dev.handofffence.internal.store.OperatorSql.NOW;
-import static dev.handofffence.internal.store.OperatorSql.ROW_LIMIT;
-import static dev.handofffence.internal.store.OperatorSql.SCOPE_KEY;
-import static dev.handofffence.internal.store.OperatorSql.WORK_ID;
-import static dev.handofffence.internal.store.OperatorSql.isBoundJob;
+import static dev.handofffence.internal.store.ScopedSql.NOW;
+import static dev.handofffence.internal.store.ScopedSql.ROW_LIMIT;
+import static dev.handofffence.internal.store.ScopedSql.SCOPE_KEY;
+import static dev.handofffence.internal.store.ScopedSql.WORK_ID;
+import static dev.handofffence.internal.store.ScopedSql.isBoundJob;
 import static org.jooq.impl.DSL.greatest;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.lateral;
@@ -33,7 +33,7 @@ import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
-import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.internal.store.StoreSql;
 import java.time.Instant;
@@ -112,7 +112,7 @@ final class ReconciliationSql {
   /** Frees a lookup's place under the concurrency limits, unless the job is locked. */
   static final Script END_LOOKUP =
       Script.of(
-          OperatorSql.configure(
+          ScopedSql.configure(
               StoreSql.asyncCommit(), StoreSql.EPOCH_LOCK, StoreSql.setScope(SCOPE_KEY)),
           endLookup());
 
@@ -123,7 +123,7 @@ final class ReconciliationSql {
    */
   static final Script CLAIM =
       Script.of(
-          OperatorSql.configure(
+          ScopedSql.configure(
               StoreSql.asyncCommit(),
               StoreSql.EPOCH_LOCK,
               ServerSql.CHECK,

@@ -2,9 +2,9 @@ package dev.handofffence.internal.reconcile;
 
 import static dev.handofffence.generated.Tables.ADMIT_LOOKUP;
 import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
-import static dev.handofffence.internal.store.OperatorSql.ROW_LIMIT;
-import static dev.handofffence.internal.store.OperatorSql.SCOPE_KEY;
-import static dev.handofffence.internal.store.OperatorSql.WORK_ID;
+import static dev.handofffence.internal.store.ScopedSql.ROW_LIMIT;
+import static dev.handofffence.internal.store.ScopedSql.SCOPE_KEY;
+import static dev.handofffence.internal.store.ScopedSql.WORK_ID;
 
 import dev.handofffence.internal.reconcile.ReconciliationSql.ContractId;
 import dev.handofffence.internal.sql.Binds;

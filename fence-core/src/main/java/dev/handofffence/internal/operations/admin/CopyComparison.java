@@ -10,7 +10,7 @@ import dev.handofffence.internal.operations.view.Views;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
-import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.ScopeState;
 import dev.handofffence.operator.ScopeView;
@@ -91,19 +91,19 @@ final class CopyComparison {
     long count = 0;
     List<String> named = new ArrayList<>();
     Binds binds =
-        OperatorSql.binds(scope)
-            .set(OperatorSql.WORK_ID, OperatorSql.NO_WORK)
-            .set(OperatorSql.ROW_LIMIT, MAX_ROWS);
+        ScopedSql.binds(scope)
+            .set(ScopedSql.WORK_ID, ScopedSql.NO_WORK)
+            .set(ScopedSql.ROW_LIMIT, MAX_ROWS);
     for (Rows page = readPage(former, binds); !page.isEmpty(); page = readPage(former, binds)) {
       CopyComparisonSql.JOBS.bind(binds, page);
       for (Row missing :
-          owner.context.query(OperatorSql.USE_SCOPE, CopyComparisonSql.MISSING, binds)) {
+          owner.context.query(ScopedSql.USE_SCOPE, CopyComparisonSql.MISSING, binds)) {
         Row job = page.get(CopyComparisonSql.JOBS.indexOf(missing));
         if (count++ < MAX_NAMED_JOBS) {
           named.add(job.get(WORK.CONTRACT_NAME) + " " + job.get(WORK.IDEMPOTENCY_KEY));
         }
       }
-      binds.set(OperatorSql.WORK_ID, page.get(page.size() - 1).get(WORK.WORK_ID));
+      binds.set(ScopedSql.WORK_ID, page.get(page.size() - 1).get(WORK.WORK_ID));
     }
     if (count == 0) {
       return Optional.empty();
@@ -122,6 +122,6 @@ final class CopyComparison {
   }
 
   private static Rows readPage(Copy copy, Binds binds) {
-    return copy.context.query(OperatorSql.USE_SCOPE, CopyComparisonSql.PAGE, binds);
+    return copy.context.query(ScopedSql.USE_SCOPE, CopyComparisonSql.PAGE, binds);
   }
 }

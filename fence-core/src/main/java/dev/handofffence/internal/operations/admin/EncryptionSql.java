@@ -10,7 +10,7 @@ import static dev.handofffence.generated.Tables.UNMATCHED_OUTCOME;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.sameColumn;
-import static dev.handofffence.internal.store.OperatorSql.isSameJob;
+import static dev.handofffence.internal.store.ScopedSql.isSameJob;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
@@ -28,7 +28,7 @@ import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.Envelope;
-import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.internal.store.StoreSql;
 import java.util.List;
@@ -119,7 +119,7 @@ final class EncryptionSql {
           select(inline(true)).where("pg_catalog.row_security_active('durable.work')"));
 
   static final Statement BEGIN =
-      OperatorSql.configure(StoreSql.durableCommit(), StoreSql.EPOCH_LOCK);
+      ScopedSql.configure(StoreSql.durableCommit(), StoreSql.EPOCH_LOCK);
 
   /** Starts a search, which can take long and therefore holds no lock. */
   static final Statement BEGIN_SEARCH = Statement.of(select(PlannerSql.USE_INDEXES));
@@ -132,7 +132,7 @@ final class EncryptionSql {
 
   /** Returns an ID that precedes those of all rows of the column's table. */
   static String firstId(Column column) {
-    return idOf(column).getType() == String.class ? "" : OperatorSql.NO_WORK.toString();
+    return idOf(column).getType() == String.class ? "" : ScopedSql.NO_WORK.toString();
   }
 
   /** Reads the next values that lack the current key. */

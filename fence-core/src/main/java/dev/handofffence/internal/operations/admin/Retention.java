@@ -2,7 +2,7 @@ package dev.handofffence.internal.operations.admin;
 
 import static dev.handofffence.internal.operations.admin.RetentionSql.KEYS;
 import static dev.handofffence.internal.operations.admin.RetentionSql.WORK;
-import static dev.handofffence.internal.store.OperatorSql.NO_WORK;
+import static dev.handofffence.internal.store.ScopedSql.NO_WORK;
 
 import dev.handofffence.WorkState;
 import dev.handofffence.generated.Tables;

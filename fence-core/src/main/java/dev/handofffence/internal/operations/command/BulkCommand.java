@@ -1,6 +1,6 @@
 package dev.handofffence.internal.operations.command;
 
-import static dev.handofffence.internal.store.OperatorSql.ROW_COUNT;
+import static dev.handofffence.internal.store.ScopedSql.ROW_COUNT;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;

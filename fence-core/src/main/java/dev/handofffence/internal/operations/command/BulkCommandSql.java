@@ -6,10 +6,10 @@ import static dev.handofffence.internal.command.CommandSql.FINGERPRINT;
 import static dev.handofffence.internal.command.CommandSql.REQUIRE_DURABLE_COMMIT;
 import static dev.handofffence.internal.command.CommandSql.TARGETS;
 import static dev.handofffence.internal.command.CommandSql.WORK_IDS;
-import static dev.handofffence.internal.store.OperatorSql.BATCH_SCOPES;
-import static dev.handofffence.internal.store.OperatorSql.BATCH_SCOPE_KEY;
-import static dev.handofffence.internal.store.OperatorSql.ROW_COUNT;
-import static dev.handofffence.internal.store.OperatorSql.SCOPE_KEY;
+import static dev.handofffence.internal.store.ScopedSql.BATCH_SCOPES;
+import static dev.handofffence.internal.store.ScopedSql.BATCH_SCOPE_KEY;
+import static dev.handofffence.internal.store.ScopedSql.ROW_COUNT;
+import static dev.handofffence.internal.store.ScopedSql.SCOPE_KEY;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.param;
@@ -19,7 +19,7 @@ import static org.jooq.impl.DSL.selectOne;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
-import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.ServerSql;
 import org.jooq.Field;
 import org.jooq.Param;
@@ -58,7 +58,7 @@ final class BulkCommandSql {
     Table<?> job =
         select(WORK_STATE.WORK_ID, LABEL)
             .from(WORK_STATE)
-            .where(OperatorSql.isJob(WORK_STATE, SCOPE_KEY, WORK_IDS.field()))
+            .where(ScopedSql.isJob(WORK_STATE, SCOPE_KEY, WORK_IDS.field()))
             .limit(inline(1))
             .asTable("job");
     return Statement.ofRows(select(job.fields()).from(TARGETS.table(), lateral(job)));

@@ -14,7 +14,7 @@ import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
-import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.WorkFilter;
@@ -99,7 +99,7 @@ public record FailingCalls(OperatorContext context) {
   private Rows readCalls(String scope, Stream<UUID> ids) {
     // The query uses only the job IDs of the targets, so the command IDs are left empty.
     List<CommandSql.Target> targets = ids.map(id -> new CommandSql.Target("", id)).toList();
-    Binds binds = CommandSql.TARGETS.bind(OperatorSql.binds(scope), targets);
-    return context.query(OperatorSql.USE_SCOPE, FailingCallSql.CALLS, binds);
+    Binds binds = CommandSql.TARGETS.bind(ScopedSql.binds(scope), targets);
+    return context.query(ScopedSql.USE_SCOPE, FailingCallSql.CALLS, binds);
   }
 }

@@ -1,9 +1,9 @@
 package dev.handofffence.internal.operations.command;
 
 import static dev.handofffence.generated.Tables.WORK;
-import static dev.handofffence.internal.store.OperatorSql.NO_WORK;
-import static dev.handofffence.internal.store.OperatorSql.ROW_LIMIT;
-import static dev.handofffence.internal.store.OperatorSql.WORK_ID;
+import static dev.handofffence.internal.store.ScopedSql.NO_WORK;
+import static dev.handofffence.internal.store.ScopedSql.ROW_LIMIT;
+import static dev.handofffence.internal.store.ScopedSql.WORK_ID;
 
 import dev.handofffence.internal.command.CommandSql;
 import dev.handofffence.internal.lifecycle.Job;
@@ -13,7 +13,7 @@ import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
-import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.ScopeKey;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -53,11 +53,11 @@ public final class JobPages {
    */
   public Collection<Job> next(Connection connection, boolean lock) throws SQLException {
     Binds binds =
-        OperatorSql.binds(scope)
+        ScopedSql.binds(scope)
             .set(WORK_ID, Objects.requireNonNull(cursor))
             .set(ROW_LIMIT, PAGE_SIZE);
     List<JobKey> keys =
-        RoundTrip.execute(connection, Script.of(OperatorSql.USE_SCOPE, query), binds)
+        RoundTrip.execute(connection, Script.of(ScopedSql.USE_SCOPE, query), binds)
             .of(query)
             .map(row -> JobKey.of(ScopeKey.of(scope), row.get(WORK.WORK_ID)));
     cursor = keys.size() < PAGE_SIZE ? null : keys.get(keys.size() - 1).workId();
@@ -67,7 +67,7 @@ public final class JobPages {
     RoundTrip begin =
         lock
             ? Jobs.lock(new RoundTrip(), keys)
-            : new RoundTrip().add(Script.of(OperatorSql.USE_SCOPE), binds);
+            : new RoundTrip().add(Script.of(ScopedSql.USE_SCOPE), binds);
     return Jobs.found(Jobs.read(begin, keys).send(connection, null)).values();
   }
 }

@@ -6,7 +6,7 @@ import dev.handofffence.internal.command.Command;
 import dev.handofffence.internal.operations.query.OperatorContext;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Row;
-import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.operator.Consequence;
 import dev.handofffence.operator.Preview;
 import dev.handofffence.operator.WorkRevision;
@@ -33,7 +33,7 @@ public final class Previews {
     Binds binds =
         command.bindJobs(scope, found.keySet().stream().map(WorkRevision::workId).toList());
     Map<UUID, String> labels = new HashMap<>();
-    for (Row row : context.query(OperatorSql.USE_SCOPE, BulkCommandSql.LABELS, binds)) {
+    for (Row row : context.query(ScopedSql.USE_SCOPE, BulkCommandSql.LABELS, binds)) {
       labels.put(row.get(WORK_STATE.WORK_ID), row.get(BulkCommandSql.LABEL));
     }
     found.forEach(

@@ -1,6 +1,6 @@
 package dev.handofffence.internal.operations.command;
 
-import static dev.handofffence.internal.store.OperatorSql.NO_WORK;
+import static dev.handofffence.internal.store.ScopedSql.NO_WORK;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
@@ -16,7 +16,7 @@ import dev.handofffence.internal.sql.BlockingBackends;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Script;
-import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.operator.AuditInfo;
@@ -53,7 +53,7 @@ public record ScopeDisabler(StoreIdentity store, DataSource operator) {
   public long dryRun(String scope, AuditInfo audit) {
     Command command = new Command(store, KIND, audit, "", "");
     Binds binds = command.bindSetting(scope, NO_WORK);
-    Script read = Script.of(OperatorSql.USE_SCOPE).then(CommandSql.READ);
+    Script read = Script.of(ScopedSql.USE_SCOPE).then(CommandSql.READ);
     return AutocommitConnection.with(
         operator,
         "Counting the jobs of a scope",

@@ -14,7 +14,7 @@ import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.store.Identifiers;
-import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.AuditInfo;
@@ -44,7 +44,7 @@ public record ScopeMover(OperatorContext context, boolean moved) {
     binds.set(StoreSql.LOCK_TIMEOUT, TimeUnit.MICROSECONDS.convert(lockTimeout));
     if (context.dryRun()) {
       RoundTrip read =
-          new RoundTrip().add(Script.of(OperatorSql.USE_SCOPE).then(CommandSql.READ), binds);
+          new RoundTrip().add(Script.of(ScopedSql.USE_SCOPE).then(CommandSql.READ), binds);
       return AutocommitConnection.with(
           context.dataSource(),
           OPERATION,
@@ -86,7 +86,7 @@ public record ScopeMover(OperatorContext context, boolean moved) {
       throw Arguments.invalid("the scope was erased after it had moved, so it must keep its mark");
     }
     Script change = moved ? ScopeAdminSql.MARK_MOVED : ScopeAdminSql.UNMARK_MOVED;
-    Script first = context.dryRun() ? Script.of(OperatorSql.USE_SCOPE) : change;
+    Script first = context.dryRun() ? Script.of(ScopedSql.USE_SCOPE) : change;
     long jobs = changes ? countJobs(connection, first, binds) : 0;
     if (!context.dryRun()) {
       RoundTrip.execute(connection, CommandSql.RECORD, binds.set(CommandSql.AFFECTED, jobs));
@@ -105,7 +105,7 @@ public record ScopeMover(OperatorContext context, boolean moved) {
     if (moved) {
       requireNoSender(connection, counts.get(ScopeAdminSql.RUNNING_COUNT), binds);
     }
-    return counts.get(OperatorSql.ROW_COUNT);
+    return counts.get(ScopedSql.ROW_COUNT);
   }
 
   /** A copy of the database would never hear from a worker that may still send. */
@@ -115,7 +115,7 @@ public record ScopeMover(OperatorContext context, boolean moved) {
       throw new FenceException(Problem.SCOPE_RUNNING, "running jobs: " + running);
     }
     List<String> workers =
-        RoundTrip.execute(connection, Script.of(OperatorSql.USE_SCOPE, SendersSql.OF_SCOPE), binds)
+        RoundTrip.execute(connection, Script.of(ScopedSql.USE_SCOPE, SendersSql.OF_SCOPE), binds)
             .of(SendersSql.OF_SCOPE)
             .stream()
             .filter(row -> SendersSql.sender(row).mayStillSend(row.get(SendersSql.LEASE_END)))

@@ -2,9 +2,9 @@ package dev.handofffence.internal.operations.command;
 
 import static dev.handofffence.generated.Tables.WORKER;
 import static dev.handofffence.internal.sql.Columns.named;
-import static dev.handofffence.internal.store.OperatorSql.NOW;
-import static dev.handofffence.internal.store.OperatorSql.ROW_LIMIT;
-import static dev.handofffence.internal.store.OperatorSql.timeSince;
+import static dev.handofffence.internal.store.ScopedSql.NOW;
+import static dev.handofffence.internal.store.ScopedSql.ROW_LIMIT;
+import static dev.handofffence.internal.store.ScopedSql.timeSince;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;

@@ -3,7 +3,7 @@ package dev.handofffence.internal.operations.failover;
 import static dev.handofffence.generated.Tables.FAILOVER;
 import static dev.handofffence.generated.Tables.FAILOVER_ANSWER;
 import static dev.handofffence.generated.Tables.UNFINISHED_WORK;
-import static dev.handofffence.internal.store.OperatorSql.ROW_COUNT;
+import static dev.handofffence.internal.store.ScopedSql.ROW_COUNT;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
@@ -23,7 +23,7 @@ import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
-import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
@@ -129,7 +129,7 @@ public record StoreFailovers(OperatorContext context) implements FailoverAdmin {
             return pages.next(transaction, /* lock= */ false);
           }
           Script begin = CommandSql.BEGIN.then(CommandSql.LOCK_SCOPE);
-          RoundTrip.execute(transaction, begin, OperatorSql.binds(scope));
+          RoundTrip.execute(transaction, begin, ScopedSql.binds(scope));
           Collection<Job> jobs = pages.next(transaction, /* lock= */ true);
           Jobs.write(
               transaction,

@@ -1,6 +1,6 @@
 package dev.handofffence.internal.operations.flow;
 
-import static dev.handofffence.internal.store.OperatorSql.SCOPE_KEY;
+import static dev.handofffence.internal.store.ScopedSql.SCOPE_KEY;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Limit;
@@ -13,7 +13,7 @@ import dev.handofffence.internal.operations.query.OperatorContext;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.Script;
-import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.validation.Arguments;
@@ -71,7 +71,7 @@ public record StoreFlow(OperatorContext context) implements FlowAdmin {
 
   @Override
   public Optional<FlowWait> waiting(WorkView work) {
-    Binds binds = OperatorSql.binds(work).set(FlowSql.CONTRACT_NAME, work.contractName());
+    Binds binds = ScopedSql.binds(work).set(FlowSql.CONTRACT_NAME, work.contractName());
     return work.state() == WorkState.READY
         ? context.query(FlowSql.WAIT, binds).optional().flatMap(FlowSql::waiting)
         : Optional.empty();

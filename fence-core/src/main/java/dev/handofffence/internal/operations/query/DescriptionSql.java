@@ -5,7 +5,7 @@ import static org.jooq.impl.DSL.select;
 
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
-import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.Place;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.StoreCipher;
@@ -25,7 +25,7 @@ public final class DescriptionSql {
       Statement.ofRows(
           select(LABEL.NAME, LABEL.VALUE, LABEL.ENCRYPTED_VALUE)
               .from(LABEL)
-              .where(OperatorSql.isBoundJob(LABEL)));
+              .where(ScopedSql.isBoundJob(LABEL)));
 
   private DescriptionSql() {}
 
@@ -61,7 +61,7 @@ public final class DescriptionSql {
     Map<String, String> labels = new TreeMap<>();
     StoreCipher cipher = context.cipher();
     Place place = Place.ofLabel(ScopeKey.of(job.scope()), job.workId());
-    for (Row row : context.query(OperatorSql.USE_SCOPE, LABELS, OperatorSql.binds(job))) {
+    for (Row row : context.query(ScopedSql.USE_SCOPE, LABELS, ScopedSql.binds(job))) {
       byte[] encrypted = row.get(LABEL.ENCRYPTED_VALUE);
       labels.put(
           row.get(LABEL.NAME),

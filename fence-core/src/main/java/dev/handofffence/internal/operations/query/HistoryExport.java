@@ -6,7 +6,7 @@ import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Statement;
-import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.AuditEntry;
@@ -49,19 +49,19 @@ public record HistoryExport(
   private void export(String scope) {
     Binds binds = binds(ScopeKey.of(scope));
     exportCommandsAndForeignOperations(binds, scope);
-    exportPages(HistoryExportSql.JOB_EVENTS, binds, OperatorSql.NO_WORK.toString(), scope);
+    exportPages(HistoryExportSql.JOB_EVENTS, binds, ScopedSql.NO_WORK.toString(), scope);
   }
 
   private void exportCommandsAndForeignOperations(Binds binds, @Nullable String scope) {
     exportPages(HistoryExportSql.COMMANDS, binds, "", scope);
-    exportPages(HistoryExportSql.FOREIGN_OPERATIONS, binds, OperatorSql.NO_WORK.toString(), scope);
+    exportPages(HistoryExportSql.FOREIGN_OPERATIONS, binds, ScopedSql.NO_WORK.toString(), scope);
   }
 
   private void exportPages(
       Statement query, Binds binds, String firstCursor, @Nullable String scope) {
     for (String cursor = firstCursor; cursor != null; ) {
       Rows page =
-          context.query(OperatorSql.USE_SCOPE, query, binds.set(HistoryExportSql.AFTER, cursor));
+          context.query(ScopedSql.USE_SCOPE, query, binds.set(HistoryExportSql.AFTER, cursor));
       cursor = null;
       for (Row row : page) {
         emit(row, scope);
@@ -78,7 +78,7 @@ public record HistoryExport(
 
   private Binds binds(long scopeKey) {
     return new Binds()
-        .set(OperatorSql.SCOPE_KEY, scopeKey)
+        .set(ScopedSql.SCOPE_KEY, scopeKey)
         .set(HistoryExportSql.FROM, from)
         .set(HistoryExportSql.TO, to);
   }

@@ -13,7 +13,7 @@ import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
 import static dev.handofffence.internal.sql.Columns.sameColumn;
 import static dev.handofffence.internal.sql.Conditions.findsRow;
-import static dev.handofffence.internal.store.OperatorSql.SCOPE_KEY;
+import static dev.handofffence.internal.store.ScopedSql.SCOPE_KEY;
 import static org.jooq.impl.DSL.castNull;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
@@ -31,7 +31,7 @@ import dev.handofffence.internal.operations.view.Views;
 import dev.handofffence.internal.sql.Conditions;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
-import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.operator.AuditEntry;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -214,7 +214,7 @@ final class HistoryExportSql {
         field(
             select(PERMIT.REFERENCE)
                 .from(PERMIT)
-                .where(OperatorSql.isSameJob(PERMIT, history))
+                .where(ScopedSql.isSameJob(PERMIT, history))
                 .and(PERMIT.LEASE_GENERATION.eq(history.LEASE_GENERATION)));
     Field<String> reference =
         when(isReport, history.REASON).when(history.STEP.eq(inline(2)), ofAttempt);
@@ -226,7 +226,7 @@ final class HistoryExportSql {
                 findsRow(
                     selectOne()
                         .from(WORK_EVENT)
-                        .where(OperatorSql.isJob(WORK_EVENT, SCOPE_KEY, id))));
+                        .where(ScopedSql.isJob(WORK_EVENT, SCOPE_KEY, id))));
 
     // A command is recorded right after the entry that it adds, while it still locks the job.
     var command = OPERATOR_COMMAND;
@@ -257,7 +257,7 @@ final class HistoryExportSql {
             .from(history)
             .leftJoin(lateral(record))
             .on(trueCondition())
-            .where(OperatorSql.isJob(history, SCOPE_KEY, id))
+            .where(ScopedSql.isJob(history, SCOPE_KEY, id))
             .and(isInPeriod(history.RECORDED_AT))
             .and(column(page, WORK.ENQUEUED_AT).lt(TO))
             .and(hasHistory)
@@ -286,7 +286,7 @@ final class HistoryExportSql {
         select(JOB)
             .select(field(WORK.PAYLOAD.isNull()).as(WORK_STATE.PURGED))
             .from(WORK)
-            .where(OperatorSql.isJob(WORK, SCOPE_KEY, column(page, command.WORK_ID)))
+            .where(ScopedSql.isJob(WORK, SCOPE_KEY, column(page, command.WORK_ID)))
             .limit(inline(1))
             .asTable("job");
     Table<?> events =

@@ -13,8 +13,8 @@ import static dev.handofffence.internal.operations.query.SearchSql.PAGE_SIZE;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
 import static dev.handofffence.internal.sql.Columns.sameColumn;
-import static dev.handofffence.internal.store.OperatorSql.SCOPE_KEY;
-import static dev.handofffence.internal.store.OperatorSql.WORK_ID;
+import static dev.handofffence.internal.store.ScopedSql.SCOPE_KEY;
+import static dev.handofffence.internal.store.ScopedSql.WORK_ID;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
@@ -31,7 +31,7 @@ import dev.handofffence.internal.sql.Conditions;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Statement;
-import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.operator.WorkFilter;
 import java.util.EnumMap;
@@ -58,7 +58,7 @@ final class LocateSql {
   private static final Field<Long> SCOPE = named("scope_key", SQLDataType.BIGINT);
   private static final Field<UUID> ID = named("work_id", SQLDataType.UUID);
 
-  private static final Statement USE_INDEXES = OperatorSql.configure();
+  private static final Statement USE_INDEXES = ScopedSql.configure();
 
   /** Reads up to one more scope than fits into one query of {@link SearchSql}. */
   private static final Statement FIRST_SCOPES =
@@ -130,7 +130,7 @@ final class LocateSql {
     Rows rows =
         filter.scope().isPresent()
             ? context.query(
-                OperatorSql.USE_SCOPE,
+                ScopedSql.USE_SCOPE,
                 KEYS_IN_SCOPE,
                 binds.set(SCOPE_KEY, ScopeKey.of(filter.scope().get())))
             : context.query(USE_INDEXES, KEYS, binds);

@@ -1,9 +1,9 @@
 package dev.handofffence.internal.operations.query;
 
 import static dev.handofffence.generated.Tables.ALL_SCOPES;
-import static dev.handofffence.internal.store.OperatorSql.BATCH_SCOPE_KEYS;
-import static dev.handofffence.internal.store.OperatorSql.ROW_LIMIT;
-import static dev.handofffence.internal.store.OperatorSql.SCOPE_ID;
+import static dev.handofffence.internal.store.ScopedSql.BATCH_SCOPE_KEYS;
+import static dev.handofffence.internal.store.ScopedSql.ROW_LIMIT;
+import static dev.handofffence.internal.store.ScopedSql.SCOPE_ID;
 
 import dev.handofffence.Encryption;
 import dev.handofffence.FenceException;
@@ -20,7 +20,7 @@ import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.ActiveStore;
-import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.internal.store.StoreIdentity;
@@ -187,7 +187,7 @@ public record OperatorContext(
     List<Row> rows = new ArrayList<>();
     for (List<Long> batch : batches(scopeKeys, SCOPES_PER_QUERY)) {
       binds.set(BATCH_SCOPE_KEYS, batch.toArray(Long[]::new));
-      rows.addAll(query(OperatorSql.USE_SCOPE_BATCH, query, binds));
+      rows.addAll(query(ScopedSql.USE_SCOPE_BATCH, query, binds));
     }
     return rows;
   }

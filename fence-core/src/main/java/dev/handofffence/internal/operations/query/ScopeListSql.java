@@ -1,8 +1,8 @@
 package dev.handofffence.internal.operations.query;
 
 import static dev.handofffence.generated.Tables.ALL_SCOPES;
-import static dev.handofffence.internal.store.OperatorSql.ROW_LIMIT;
-import static dev.handofffence.internal.store.OperatorSql.SCOPE_ID;
+import static dev.handofffence.internal.store.ScopedSql.ROW_LIMIT;
+import static dev.handofffence.internal.store.ScopedSql.SCOPE_ID;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.select;
@@ -10,7 +10,7 @@ import static org.jooq.impl.DSL.select;
 import dev.handofffence.internal.operations.view.Views;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
-import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.operator.ScopeState;
 import dev.handofffence.operator.ScopeView;
 import java.time.Instant;
@@ -40,11 +40,11 @@ final class ScopeListSql {
     Table<?> scope =
         select(ALL_SCOPES.SCOPE_KEY)
             .from(ALL_SCOPES)
-            .where(ALL_SCOPES.SCOPE_KEY.eq(OperatorSql.BATCH_SCOPE_KEY))
+            .where(ALL_SCOPES.SCOPE_KEY.eq(ScopedSql.BATCH_SCOPE_KEY))
             .and(ALL_SCOPES.MOVED_AT.isNotNull())
             .limit(inline(1)) // forces one lookup per scope
             .asTable("moved");
-    return Statement.ofRows(select(scope.fields()).from(OperatorSql.BATCH_SCOPES, lateral(scope)));
+    return Statement.ofRows(select(scope.fields()).from(ScopedSql.BATCH_SCOPES, lateral(scope)));
   }
 
   static ScopeView view(Row row) {

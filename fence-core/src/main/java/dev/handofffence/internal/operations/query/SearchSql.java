@@ -14,12 +14,12 @@ import static dev.handofffence.generated.Tables.WORK_STATE;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
 import static dev.handofffence.internal.sql.Columns.sameColumn;
-import static dev.handofffence.internal.store.OperatorSql.BATCH_SCOPES;
-import static dev.handofffence.internal.store.OperatorSql.BATCH_SCOPE_KEY;
-import static dev.handofffence.internal.store.OperatorSql.BATCH_SCOPE_KEYS;
-import static dev.handofffence.internal.store.OperatorSql.NO_WORK;
-import static dev.handofffence.internal.store.OperatorSql.SCOPE_ID;
-import static dev.handofffence.internal.store.OperatorSql.WORK_ID;
+import static dev.handofffence.internal.store.ScopedSql.BATCH_SCOPES;
+import static dev.handofffence.internal.store.ScopedSql.BATCH_SCOPE_KEY;
+import static dev.handofffence.internal.store.ScopedSql.BATCH_SCOPE_KEYS;
+import static dev.handofffence.internal.store.ScopedSql.NO_WORK;
+import static dev.handofffence.internal.store.ScopedSql.SCOPE_ID;
+import static dev.handofffence.internal.store.ScopedSql.WORK_ID;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
@@ -44,7 +44,7 @@ import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.sql.Times;
 import dev.handofffence.internal.store.LookupSql;
-import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.operator.WorkFilter;
 import java.time.Instant;
@@ -306,7 +306,7 @@ public final class SearchSql {
   private static Condition hasRow(
       Table<?> table, Field<Long> scopeKey, Field<UUID> workId, Condition filter) {
     return Conditions.findsRow(
-        selectOne().from(table).where(OperatorSql.isJob(table, scopeKey, workId)).and(filter));
+        selectOne().from(table).where(ScopedSql.isJob(table, scopeKey, workId)).and(filter));
   }
 
   private static Condition matchesIfSet(Param<String> criterion, Field<String> column) {

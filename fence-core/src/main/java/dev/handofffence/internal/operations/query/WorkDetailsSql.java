@@ -9,7 +9,7 @@ import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORKER;
 import static dev.handofffence.generated.Tables.WORK_HISTORY;
 import static dev.handofffence.generated.Tables.WORK_STATE;
-import static dev.handofffence.internal.store.OperatorSql.isBoundJob;
+import static dev.handofffence.internal.store.ScopedSql.isBoundJob;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
@@ -31,7 +31,7 @@ import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.LookupSql;
-import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.Place;
 import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.operator.ErrorSource;
@@ -60,7 +60,7 @@ public final class WorkDetailsSql {
   private static final Field<Instant> HANDED_OFF_AT =
       select(min(HANDOFF.RECORDED_AT))
           .from(HANDOFF)
-          .where(OperatorSql.isSameJob(HANDOFF, PERMIT))
+          .where(ScopedSql.isSameJob(HANDOFF, PERMIT))
           .and(HANDOFF.LEASE_GENERATION.eq(PERMIT.LEASE_GENERATION))
           .asField("handed_off_at");
 
@@ -102,9 +102,9 @@ public final class WorkDetailsSql {
 
   private static final Statement JOB =
       Statement.ofRows(
-          WorkViewSql.selectJob(OperatorSql.SCOPE_KEY, OperatorSql.WORK_ID, WORK_STATE.REFERENCE));
+          WorkViewSql.selectJob(ScopedSql.SCOPE_KEY, ScopedSql.WORK_ID, WORK_STATE.REFERENCE));
 
-  private static final Script READ = Script.of(OperatorSql.USE_SCOPE, PERMITS, HISTORY, JOB);
+  private static final Script READ = Script.of(ScopedSql.USE_SCOPE, PERMITS, HISTORY, JOB);
 
   static final Field<byte[]> RESULT =
       LookupSql.result(
@@ -143,11 +143,11 @@ public final class WorkDetailsSql {
     Table<?> ids =
         table(
                 "unnest(array({0})) with ordinality",
-                WorkViewSql.inOrder(OperatorSql.SCOPE_KEY, ORDERING_KEY, OperatorSql.ROW_LIMIT))
+                WorkViewSql.inOrder(ScopedSql.SCOPE_KEY, ORDERING_KEY, ScopedSql.ROW_LIMIT))
             .as("ids", "id", position.getName());
     Table<?> job =
-        WorkViewSql.selectJob(OperatorSql.SCOPE_KEY, Columns.named("id", SQLDataType.UUID))
-            .and(SCOPE.SCOPE_ID.eq(OperatorSql.SCOPE_ID))
+        WorkViewSql.selectJob(ScopedSql.SCOPE_KEY, Columns.named("id", SQLDataType.UUID))
+            .and(SCOPE.SCOPE_ID.eq(ScopedSql.SCOPE_ID))
             .offset(inline(0)) // prevents flattening into a join
             .asTable("job");
     return Statement.ofRows(
@@ -168,7 +168,7 @@ public final class WorkDetailsSql {
   }
 
   public static WorkDetails details(OperatorContext context, WorkView work) {
-    Results results = context.query(READ, OperatorSql.binds(work));
+    Results results = context.query(READ, ScopedSql.binds(work));
     Optional<Row> job = results.of(JOB).optional();
     Answer answer = context.answers(results.of(JOB)).get(work.workId());
     Effect stored =

@@ -9,7 +9,7 @@ import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORKER;
 import static dev.handofffence.generated.Tables.WORK_STATE;
 import static dev.handofffence.internal.sql.Conditions.findsRow;
-import static dev.handofffence.internal.store.OperatorSql.isSameJob;
+import static dev.handofffence.internal.store.ScopedSql.isSameJob;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;

@@ -2,7 +2,7 @@ package dev.handofffence.internal.operations.schedule;
 
 import static dev.handofffence.generated.Tables.LIVE_WORKER;
 import static dev.handofffence.generated.Tables.SCHEDULE;
-import static dev.handofffence.internal.store.OperatorSql.ROW_LIMIT;
+import static dev.handofffence.internal.store.ScopedSql.ROW_LIMIT;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;

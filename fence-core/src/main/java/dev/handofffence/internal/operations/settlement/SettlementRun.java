@@ -30,7 +30,7 @@ import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
-import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreSql;
@@ -176,7 +176,7 @@ final class SettlementRun {
 
   private Binds binds() {
     return new Binds()
-        .set(OperatorSql.SCOPE_KEY, scopeKey())
+        .set(ScopedSql.SCOPE_KEY, scopeKey())
         .set(
             SettlementSql.CONTRACTS,
             settlement.contracts().stream().sorted().toArray(String[]::new))
@@ -188,7 +188,7 @@ final class SettlementRun {
     Map<Integer, List<Row>> jobsByLine =
         context
             .query(
-                OperatorSql.USE_SCOPE,
+                ScopedSql.USE_SCOPE,
                 SettlementSql.MATCH,
                 SettlementSql.LINES.bind(binds(), lines))
             .stream()
@@ -255,10 +255,10 @@ final class SettlementRun {
   }
 
   private void check(String scope, List<Target> targets) {
-    Binds binds = OperatorSql.binds(scope);
+    Binds binds = ScopedSql.binds(scope);
     List<JobKey> keys = targets.stream().map(Target::job).toList();
     if (context.dryRun()) {
-      RoundTrip begin = new RoundTrip().add(Script.of(OperatorSql.USE_SCOPE), binds);
+      RoundTrip begin = new RoundTrip().add(Script.of(ScopedSql.USE_SCOPE), binds);
       AutocommitConnection.with(
           context.dataSource(),
           OPERATION,
@@ -334,10 +334,10 @@ final class SettlementRun {
     if (findings.isEmpty()) {
       return;
     }
-    Binds binds = SettlementSql.JOBS.bind(OperatorSql.binds(scope), List.copyOf(findings.keySet()));
+    Binds binds = SettlementSql.JOBS.bind(ScopedSql.binds(scope), List.copyOf(findings.keySet()));
     Results results =
         RoundTrip.execute(
-            connection, Script.of(OperatorSql.USE_SCOPE, SettlementSql.DESCRIBE), binds);
+            connection, Script.of(ScopedSql.USE_SCOPE, SettlementSql.DESCRIBE), binds);
     for (Row row : results.of(SettlementSql.DESCRIBE)) {
       UUID id = row.get(WORK_STATE.WORK_ID);
       Finding finding = Objects.requireNonNull(findings.get(id));
@@ -368,17 +368,17 @@ final class SettlementRun {
   private final class ExpectedJobs {
     private final Binds binds;
     private final Deque<UUID> page = new ArrayDeque<>();
-    private @Nullable UUID cursor = OperatorSql.NO_WORK;
+    private @Nullable UUID cursor = ScopedSql.NO_WORK;
 
     ExpectedJobs(long scopeKey) {
-      this.binds = binds().set(OperatorSql.SCOPE_KEY, scopeKey);
+      this.binds = binds().set(ScopedSql.SCOPE_KEY, scopeKey);
     }
 
     @Nullable UUID peek() {
       while (page.isEmpty() && cursor != null) {
         Rows rows =
             context.query(
-                OperatorSql.USE_SCOPE,
+                ScopedSql.USE_SCOPE,
                 SettlementSql.SUCCEEDED,
                 binds.set(SettlementSql.AFTER, cursor));
         rows.stream()

@@ -12,7 +12,7 @@ import static dev.handofffence.internal.lifecycle.MatchSql.ALL_SCOPES;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
 import static dev.handofffence.internal.sql.Conditions.isTrue;
-import static dev.handofffence.internal.store.OperatorSql.SCOPE_KEY;
+import static dev.handofffence.internal.store.ScopedSql.SCOPE_KEY;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.field;
@@ -32,7 +32,7 @@ import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
-import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.operator.ForeignOperation;
 import dev.handofffence.operator.SettlementLine;
 import java.time.Instant;
@@ -91,13 +91,13 @@ final class SettlementSql {
           select(OPEN_FOREIGN_OPERATION.fields())
               .from(OPEN_FOREIGN_OPERATION)
               .orderBy(OPEN_FOREIGN_OPERATION.RECORDED_AT)
-              .limit(OperatorSql.ROW_LIMIT));
+              .limit(ScopedSql.ROW_LIMIT));
 
   /** Returns a row if the operation was open. */
   static final Statement ACKNOWLEDGE_FOREIGN =
       Statement.ofRows(
           update(UNMATCHED_OUTCOME)
-              .set(UNMATCHED_OUTCOME.ACKNOWLEDGED_AT, OperatorSql.NOW)
+              .set(UNMATCHED_OUTCOME.ACKNOWLEDGED_AT, ScopedSql.NOW)
               .set(UNMATCHED_OUTCOME.CHECK_AT, inline((Instant) null, SQLDataType.INSTANT))
               .set(UNMATCHED_OUTCOME.ACTOR, CommandSql.ACTOR)
               .set(UNMATCHED_OUTCOME.REASON, CommandSql.REASON)

@@ -7,7 +7,7 @@ import dev.handofffence.internal.lifecycle.MatchSql;
 import dev.handofffence.internal.operations.query.OperatorContext;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Script;
-import dev.handofffence.internal.store.OperatorSql;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.ForeignOperation;
@@ -51,10 +51,10 @@ public record StoreSettlements(OperatorContext context) implements SettlementAdm
     context.verifyStore();
     Binds binds =
         new Binds()
-            .set(OperatorSql.SCOPE_KEY, MatchSql.ALL_SCOPES)
-            .set(OperatorSql.ROW_LIMIT, OperatorContext.MAX_ROWS);
+            .set(ScopedSql.SCOPE_KEY, MatchSql.ALL_SCOPES)
+            .set(ScopedSql.ROW_LIMIT, OperatorContext.MAX_ROWS);
     return context
-        .query(OperatorSql.USE_SCOPE, SettlementSql.LIST_FOREIGN, binds)
+        .query(ScopedSql.USE_SCOPE, SettlementSql.LIST_FOREIGN, binds)
         .map(SettlementSql::foreignOperation);
   }
 
@@ -74,7 +74,7 @@ public record StoreSettlements(OperatorContext context) implements SettlementAdm
     Binds binds =
         new Binds()
             .set(
-                OperatorSql.SCOPE_KEY,
+                ScopedSql.SCOPE_KEY,
                 operation.scope().map(ScopeKey::of).orElse(MatchSql.ALL_SCOPES))
             .set(SettlementSql.OUTCOME_ID, operation.id())
             .set(CommandSql.ACTOR, by.actor())

@@ -33,7 +33,7 @@ import org.jooq.impl.SQLDataType;
  * query that reads jobs must therefore be preceded by either {@link #USE_SCOPE} or {@link
  * #USE_SCOPE_BATCH}.
  */
-public final class OperatorSql {
+public final class ScopedSql {
 
   /** The hash of the scope name. It is also the key of the scope's advisory lock. */
   public static final Param<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
@@ -72,7 +72,7 @@ public final class OperatorSql {
       configure(
           SessionSettings.setLocally(StoreSql.SCOPES, BATCH_SCOPE_KEYS.cast(SQLDataType.VARCHAR)));
 
-  private OperatorSql() {}
+  private ScopedSql() {}
 
   /**
    * Returns the first statement of a transaction. The statement evaluates the given expressions in

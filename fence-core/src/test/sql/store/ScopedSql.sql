@@ -1,4 +1,4 @@
--- OperatorSql.USE_SCOPE
+-- ScopedSql.USE_SCOPE
 select
   pg_catalog.set_config(
     'durable.scopes',
@@ -15,7 +15,7 @@ select
   pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
   pg_catalog.set_config('jit', 'off', true);
 
--- OperatorSql.USE_SCOPE_BATCH
+-- ScopedSql.USE_SCOPE_BATCH
 select
   pg_catalog.set_config(
     'durable.scopes',
