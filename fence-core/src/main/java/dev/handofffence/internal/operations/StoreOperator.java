@@ -177,8 +177,7 @@ public final class StoreOperator implements WorkOperator {
   @Override
   public List<WorkError> errors(WorkView work) {
     context.requireNotMoved(work.scope());
-    Rows errors =
-        context.query(ScopedSql.USE_SCOPE, WorkDetailsSql.ERRORS, ScopedSql.binds(work));
+    Rows errors = context.query(ScopedSql.USE_SCOPE, WorkDetailsSql.ERRORS, ScopedSql.binds(work));
     StoreCipher cipher = context.cipher();
     return errors.map(row -> WorkDetailsSql.error(row, cipher));
   }
@@ -222,7 +221,8 @@ public final class StoreOperator implements WorkOperator {
                       && open.kind() == conflict.kind());
     }
     Command command =
-        context.command("acknowledge", audit)
+        context
+            .command("acknowledge", audit)
             .withArguments("conflict=" + Enums.text(conflict.kind()));
     Binds binds = command.bindJobs(conflict.work().scope(), List.of(id));
     binds
@@ -238,25 +238,29 @@ public final class StoreOperator implements WorkOperator {
 
   @Override
   public CommandResult retry(WorkFilter filter, AuditInfo audit) {
-    return new BulkCommand(context, audit).changeJobs(CommandSpec.retry(filter), Candidates.NOT_SUCCEEDED);
+    return new BulkCommand(context, audit)
+        .changeJobs(CommandSpec.retry(filter), Candidates.NOT_SUCCEEDED);
   }
 
   @Override
   public CommandResult reschedule(WorkFilter filter, Instant runAt, AuditInfo audit) {
     Instant startTime = Arguments.startTime("runAt", runAt);
-    return new BulkCommand(context, audit).changeJobs(CommandSpec.reschedule(filter, startTime), Candidates.UNFINISHED);
+    return new BulkCommand(context, audit)
+        .changeJobs(CommandSpec.reschedule(filter, startTime), Candidates.UNFINISHED);
   }
 
   @Override
   public CommandResult cancel(WorkFilter filter, AuditInfo audit) {
-    return new BulkCommand(context, audit).changeJobs(CommandSpec.cancel(filter), Candidates.NOT_SUCCEEDED);
+    return new BulkCommand(context, audit)
+        .changeJobs(CommandSpec.cancel(filter), Candidates.NOT_SUCCEEDED);
   }
 
   @Override
   public CommandResult resolve(WorkFilter filter, Evidence<?> evidence, AuditInfo audit) {
     EncodedResult result = resultOf(evidence);
     return new BulkCommand(context, audit)
-        .changeJobs(CommandSpec.resolve(filter, finding(evidence, result), result), Candidates.SUSPENDED);
+        .changeJobs(
+            CommandSpec.resolve(filter, finding(evidence, result), result), Candidates.SUSPENDED);
   }
 
   @Override

@@ -118,8 +118,7 @@ final class EncryptionSql {
       Statement.ofRows(
           select(inline(true)).where("pg_catalog.row_security_active('durable.work')"));
 
-  static final Statement BEGIN =
-      ScopedSql.configure(StoreSql.durableCommit(), StoreSql.EPOCH_LOCK);
+  static final Statement BEGIN = ScopedSql.configure(StoreSql.durableCommit(), StoreSql.EPOCH_LOCK);
 
   /** Starts a search, which can take long and therefore holds no lock. */
   static final Statement BEGIN_SEARCH = Statement.of(select(PlannerSql.USE_INDEXES));

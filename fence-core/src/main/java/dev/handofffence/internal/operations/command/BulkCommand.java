@@ -96,9 +96,7 @@ public final class BulkCommand {
             return CommandResult.of(0, Map.of());
           }
           CommandBatch batch = new CommandBatch(stored.get(), command, scope, revisions);
-          return context.dryRun()
-              ? dryRun(batch)
-              : batch.execute(context.dataSource());
+          return context.dryRun() ? dryRun(batch) : batch.execute(context.dataSource());
         });
   }
 

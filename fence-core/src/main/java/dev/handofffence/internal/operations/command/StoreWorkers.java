@@ -106,7 +106,8 @@ public record StoreWorkers(OperatorContext context) implements WorkerAdmin {
           .anyMatch(worker -> worker.workerId().equals(workerId) && worker.stoppedAt().isEmpty());
     }
     Command command =
-        context.command(drain ? "drain_worker" : "resume_worker", audit)
+        context
+            .command(drain ? "drain_worker" : "resume_worker", audit)
             .withArguments("worker=" + workerId);
     Binds binds =
         new Binds().set(WorkerAdminSql.WORKER_ID, workerId).set(WorkerAdminSql.DRAIN, drain);

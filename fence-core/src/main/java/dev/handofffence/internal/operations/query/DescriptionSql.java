@@ -5,9 +5,9 @@ import static org.jooq.impl.DSL.select;
 
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
-import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.Place;
 import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.operator.WorkView;
 import java.nio.ByteBuffer;

@@ -30,8 +30,8 @@ import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
-import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.validation.Arguments;
@@ -188,9 +188,7 @@ final class SettlementRun {
     Map<Integer, List<Row>> jobsByLine =
         context
             .query(
-                ScopedSql.USE_SCOPE,
-                SettlementSql.MATCH,
-                SettlementSql.LINES.bind(binds(), lines))
+                ScopedSql.USE_SCOPE, SettlementSql.MATCH, SettlementSql.LINES.bind(binds(), lines))
             .stream()
             .collect(Collectors.groupingBy(SettlementSql.LINES::indexOf));
     for (int i = 0; i < lines.size(); i++) {

@@ -7,8 +7,8 @@ import dev.handofffence.internal.lifecycle.MatchSql;
 import dev.handofffence.internal.operations.query.OperatorContext;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Script;
-import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.ForeignOperation;
 import dev.handofffence.operator.Settlement;
@@ -25,7 +25,8 @@ public record StoreSettlements(OperatorContext context) implements SettlementAdm
   public SettlementResult reconcile(
       Settlement settlement, Stream<SettlementLine> lines, AuditInfo audit) {
     Command command =
-        context.command("settlement", audit)
+        context
+            .command("settlement", audit)
             .withArguments(
                 "contracts=%s from=%s to=%s"
                     .formatted(
@@ -65,7 +66,8 @@ public record StoreSettlements(OperatorContext context) implements SettlementAdm
       return foreignOperations().contains(operation);
     }
     Command command =
-        context.command("acknowledge_operation", audit)
+        context
+            .command("acknowledge_operation", audit)
             .withArguments(
                 "id="
                     + operation.id()
