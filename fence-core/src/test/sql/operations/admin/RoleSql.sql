@@ -3,7 +3,7 @@ select p.attribute
 from pg_catalog.pg_roles r
 cross join lateral (values ('SUPERUSER', r.rolsuper), ('BYPASSRLS', r.rolbypassrls),
     ('CREATEROLE', r.rolcreaterole), ('CREATEDB', r.rolcreatedb)) as p (attribute, enabled)
-where r.rolname in (:role) and p.enabled
+where r.rolname = :role and p.enabled
 order by 1
 ;
 
@@ -79,13 +79,4 @@ from durable.service_grant g
   left join pg_catalog.pg_attribute a on a.attrelid = c.oid and a.attnum > 0
     and not a.attisdropped and coalesce(a.attname = any (g.columns), true)
 where g.service = :service
-;
-
--- RoleSql.SESSION_ATTRIBUTES
-select p.attribute
-from pg_catalog.pg_roles r
-cross join lateral (values ('SUPERUSER', r.rolsuper), ('BYPASSRLS', r.rolbypassrls),
-    ('CREATEROLE', r.rolcreaterole), ('CREATEDB', r.rolcreatedb)) as p (attribute, enabled)
-where r.rolname in (current_user, session_user) and p.enabled
-order by 1
 ;
