@@ -5,15 +5,11 @@ import static dev.handofffence.generated.Tables.OPERATOR_COMMAND;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_EVENT;
-import static dev.handofffence.generated.Tables.WORK_STATE;
-import static dev.handofffence.internal.query.OperatorSql.BATCH_SCOPES;
-import static dev.handofffence.internal.query.OperatorSql.BATCH_SCOPE_KEY;
-import static dev.handofffence.internal.query.OperatorSql.NO_WORK;
-import static dev.handofffence.internal.query.OperatorSql.ROW_COUNT;
-import static dev.handofffence.internal.query.OperatorSql.SCOPE_ID;
-import static dev.handofffence.internal.query.OperatorSql.SCOPE_KEY;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.sameColumn;
+import static dev.handofffence.internal.store.ScopedSql.NO_WORK;
+import static dev.handofffence.internal.store.ScopedSql.SCOPE_ID;
+import static dev.handofffence.internal.store.ScopedSql.SCOPE_KEY;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.insertInto;
 import static org.jooq.impl.DSL.lateral;
@@ -21,11 +17,9 @@ import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.nullif;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
-import static org.jooq.impl.DSL.selectOne;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
-import dev.handofffence.internal.query.OperatorSql;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Binds;
@@ -37,6 +31,7 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.internal.store.StoreSql;
 import java.sql.Connection;
@@ -62,27 +57,26 @@ public final class CommandSql {
    * The number of changes to record for a target. It is 0 or 1, except for the commands that
    * disable or move a scope, which record a number of jobs.
    */
-  static final Param<Long> AFFECTED = param("affected", SQLDataType.BIGINT);
+  public static final Param<Long> AFFECTED = param("affected", SQLDataType.BIGINT);
 
   static final Param<String> KIND = param("kind", SQLDataType.VARCHAR);
   public static final Param<String> ACTOR = param("actor", SQLDataType.VARCHAR);
   public static final Param<String> REASON = param("reason", SQLDataType.VARCHAR);
   static final Param<String> ARGUMENTS = param("arguments", SQLDataType.CLOB);
-  static final Param<String> COMMAND_ID = param("command_id", SQLDataType.VARCHAR);
-  static final Param<byte[]> FINGERPRINT = param("fingerprint", SQLDataType.BLOB);
+  public static final Param<byte[]> FINGERPRINT = param("fingerprint", SQLDataType.BLOB);
 
   /**
    * The ID under which a command is stored for one target, and the job ID if the target is a job.
    */
-  record Target(String commandId, UUID workId) {}
+  public record Target(String commandId, UUID workId) {}
 
   private static final ArrayColumn<Target, String> COMMAND_IDS =
       ArrayColumn.of("target", "command_id", SQLDataType.VARCHAR, Target::commandId);
-  static final ArrayColumn<Target, UUID> WORK_IDS =
+  public static final ArrayColumn<Target, UUID> WORK_IDS =
       ArrayColumn.of("target", "work_id", SQLDataType.UUID, Target::workId);
 
   /** The targets of a command, which are bound as arrays and queried as a table. */
-  static final ArrayTable<Target> TARGETS = new ArrayTable<>(List.of(COMMAND_IDS, WORK_IDS));
+  public static final ArrayTable<Target> TARGETS = new ArrayTable<>(List.of(COMMAND_IDS, WORK_IDS));
 
   /**
    * The maximum wait for a lock. It is long enough to wait for a handoff in progress, which keeps
@@ -96,7 +90,7 @@ public final class CommandSql {
    */
   public static final Script BEGIN =
       Script.of(
-          OperatorSql.configure(
+          ScopedSql.configure(
               SessionSettings.setLocally("lock_timeout", inline(LOCK_TIMEOUT)),
               StoreSql.durableCommit(),
               StoreSql.EPOCH_LOCK,
@@ -105,10 +99,6 @@ public final class CommandSql {
 
   public static final Statement REQUIRE_DURABLE_COMMIT =
       Statement.of(select(StoreSql.durableCommit()));
-
-  /** Records a pending failover, which advances the revision of every job. */
-  static final Script CHECK_SERVER =
-      Script.of(REQUIRE_DURABLE_COMMIT, Statement.of(select(ServerSql.CHECK)));
 
   /** Prevents the scope from being disabled concurrently. */
   public static final Script LOCK_SCOPE =
@@ -127,36 +117,19 @@ public final class CommandSql {
   /**
    * Reads the store identity, the earlier executions of the command, and the state of the scope.
    */
-  static final Script READ = Script.of(StoreSql.READ, PREVIOUS_COMMANDS, SCOPE_STATE);
-
-  /** The contract, status and code of a job, for a preview. */
-  static final Field<String> LABEL =
-      SessionSettings.function(
-              "concat_ws",
-              SQLDataType.CLOB,
-              inline(" "),
-              WORK_STATE.CONTRACT_NAME,
-              WORK_STATE.STATUS,
-              WORK_STATE.CODE)
-          .as("label");
-
-  /** Reads the ID and {@link #LABEL} of each target. */
-  static final Statement LABELS = labels();
+  public static final Script READ = Script.of(StoreSql.READ, PREVIOUS_COMMANDS, SCOPE_STATE);
 
   /** Inserts the command's audit records, one per target. */
-  static final Script RECORD = Script.of(insertCommands());
-
-  /** Counts the jobs that a command has changed in a batch of scopes. */
-  static final Statement COUNT_CHANGED = countChanged();
+  public static final Script RECORD = Script.of(insertCommands());
 
   private static final Statement PROVIDER_KEY =
-      Statement.ofRows(select(WORK.PROVIDER_KEY).from(WORK).where(OperatorSql.isBoundJob(WORK)));
+      Statement.ofRows(select(WORK.PROVIDER_KEY).from(WORK).where(ScopedSql.isBoundJob(WORK)));
 
   private CommandSql() {}
 
   /** Reads the provider key of a job that the transaction has locked. */
   static UUID providerKey(Connection transaction, long scopeKey, UUID workId) throws SQLException {
-    Binds binds = new Binds().set(SCOPE_KEY, scopeKey).set(OperatorSql.WORK_ID, workId);
+    Binds binds = new Binds().set(SCOPE_KEY, scopeKey).set(ScopedSql.WORK_ID, workId);
     return RoundTrip.execute(
             transaction, Script.of(PlannerSql.OVERRIDE, PROVIDER_KEY, PlannerSql.RESTORE), binds)
         .of(PROVIDER_KEY)
@@ -164,27 +137,17 @@ public final class CommandSql {
         .get(WORK.PROVIDER_KEY);
   }
 
-  /** Returns a query for {@link JobPages} that selects the matching jobs of a table. */
+  /** Returns a query that selects one page of the IDs of a table's matching jobs. */
   public static Statement jobPage(Table<?> table, Condition condition) {
     Field<UUID> id = sameColumn(table, WORK.WORK_ID);
     return Statement.ofRows(
         select(id)
             .from(table)
             .where(sameColumn(table, WORK.SCOPE_KEY).eq(SCOPE_KEY))
-            .and(id.gt(OperatorSql.WORK_ID))
+            .and(id.gt(ScopedSql.WORK_ID))
             .and(condition)
             .orderBy(id)
-            .limit(OperatorSql.ROW_LIMIT));
-  }
-
-  private static Statement labels() {
-    Table<?> job =
-        select(WORK_STATE.WORK_ID, LABEL)
-            .from(WORK_STATE)
-            .where(OperatorSql.isJob(WORK_STATE, SCOPE_KEY, WORK_IDS.field()))
-            .limit(inline(1))
-            .asTable("job");
-    return Statement.ofRows(select(job.fields()).from(TARGETS.table(), lateral(job)));
+            .limit(ScopedSql.ROW_LIMIT));
   }
 
   /** Whether {@link #READ} found the scope, and not another one with the same key. */
@@ -200,19 +163,19 @@ public final class CommandSql {
   }
 
   /** Returns whether {@link #READ} found that the scope is disabled. */
-  static boolean isScopeDisabled(Results results) {
+  public static boolean isScopeDisabled(Results results) {
     return results.of(SCOPE_STATE).stream().anyMatch(row -> row.get(SCOPE.DISABLED_AT) != null);
   }
 
   /** Returns whether {@link #READ} found that the scope is marked as moved. */
-  static boolean isScopeMoved(Results results) {
+  public static boolean isScopeMoved(Results results) {
     return results.of(SCOPE_STATE).stream().anyMatch(row -> row.get(SCOPE.MOVED_AT) != null);
   }
 
   /**
    * Returns whether {@link #READ} found a moved scope whose erasure has begun, which disables it.
    */
-  static boolean isMovedScopeErased(Results results) {
+  public static boolean isMovedScopeErased(Results results) {
     Row scope = results.of(SCOPE_STATE).single();
     Instant disabledAt = scope.get(SCOPE.DISABLED_AT);
     return isScopeMoved(results)
@@ -221,13 +184,13 @@ public final class CommandSql {
   }
 
   /** Inserts a history entry for each row of {@code changed}. */
-  static CommonTableExpression<?> insertHistory(Table<?> changed, Field<String> code) {
+  public static CommonTableExpression<?> insertHistory(Table<?> changed, Field<String> code) {
     Field<Integer> generation = column(changed, DISPATCH.LEASE_GENERATION);
     Field<UUID> workId = column(changed, DISPATCH.WORK_ID);
     return name("audit")
         .as(
             new InsertSelect()
-                .set(WORK_EVENT.RECORDED_AT, OperatorSql.NOW)
+                .set(WORK_EVENT.RECORDED_AT, ScopedSql.NOW)
                 .set(WORK_EVENT.SCOPE_KEY, SCOPE_KEY)
                 .set(WORK_EVENT.LEASE_GENERATION, generation)
                 .set(WORK_EVENT.WORK_ID, workId)
@@ -253,25 +216,6 @@ public final class CommandSql {
             .set(OPERATOR_COMMAND.AFFECTED, AFFECTED)
             .set(OPERATOR_COMMAND.ARGUMENTS, ARGUMENTS)
             .build(insertInto(OPERATOR_COMMAND), select -> select.from(TARGETS.table())));
-  }
-
-  /**
-   * Counts the audit records of a command. Their IDs have the form {@code commandId:targetId}, so
-   * they share the prefix {@code commandId:}. The query matches the prefix with a range condition,
-   * which can use the index. The range ends at {@code commandId;}, because the semicolon follows
-   * the colon in ASCII.
-   */
-  private static Statement countChanged() {
-    Table<?> commands =
-        selectOne()
-            .from(OPERATOR_COMMAND)
-            .where(OPERATOR_COMMAND.SCOPE_KEY.eq(BATCH_SCOPE_KEY))
-            .and(OPERATOR_COMMAND.COMMAND_ID.gt(COMMAND_ID.concat(inline(":"))))
-            .and(OPERATOR_COMMAND.COMMAND_ID.lt(COMMAND_ID.concat(inline(";"))))
-            .and(OPERATOR_COMMAND.FINGERPRINT.eq(FINGERPRINT))
-            .offset(inline(0)) // forces one range scan per scope
-            .asTable("command");
-    return Statement.ofRows(select(ROW_COUNT).from(BATCH_SCOPES, lateral(commands)));
   }
 
   private static Statement previousCommands() {
