@@ -885,6 +885,7 @@
       <properties>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
         <argLine/>
+        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile><!-- these tests report figures -->
         <fence.test.excludedGroups/>
         <skipTests>true</skipTests>
       </properties>
@@ -921,6 +922,7 @@
       <id>scale</id>
       <properties>
         <argLine/>
+        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile><!-- these tests report figures -->
         <fence.test.groups>scale</fence.test.groups>
         <fence.test.excludedGroups/>
       </properties>

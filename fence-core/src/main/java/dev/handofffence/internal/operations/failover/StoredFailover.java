@@ -3,10 +3,10 @@ package dev.handofffence.internal.operations.failover;
 import static dev.handofffence.generated.Tables.FAILOVER;
 import static dev.handofffence.generated.Tables.FAILOVER_ANSWER;
 
+import dev.handofffence.internal.operations.view.Views;
 import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.store.TimeLimits;
-import dev.handofffence.internal.operations.view.Views;
 import dev.handofffence.operator.FailoverView;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
