@@ -1,4 +1,4 @@
-package dev.handofffence.schema;
+package dev.handofffence.internal.store;
 
 import static dev.handofffence.internal.store.TimeLimits.MAX_COOLDOWN;
 import static dev.handofffence.internal.store.TimeLimits.MAX_LATENESS;
