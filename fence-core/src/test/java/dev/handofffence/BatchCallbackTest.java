@@ -180,6 +180,7 @@ class BatchCallbackTest {
   /** The fault occurs once, in a call that has already handled another job. */
   @ParameterizedTest
   @EnumSource
+  @Tag("slow")
   void faultInABatch_losesAndRepeatsNoWrite(Fault fault) {
     enqueue(contract, "a");
 

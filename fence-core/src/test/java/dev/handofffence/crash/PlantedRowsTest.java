@@ -10,6 +10,7 @@ import dev.handofffence.testing.history.HistoryChecker;
 import dev.handofffence.testing.history.Rule;
 import dev.handofffence.testing.history.Violation;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * jobs ran before this edit, so it looks as if the library had ignored that row, so the checker
  * must report a violation.
  */
+@Tag("slow")
 class PlantedRowsTest {
 
   @ParameterizedTest

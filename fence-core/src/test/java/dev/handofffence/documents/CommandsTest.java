@@ -33,6 +33,7 @@ class CommandsTest {
           "skipTests",
           "test",
           "surefire.failIfNoSpecifiedTests",
+          "surefire.runOrder",
           "exec.mainClass",
           "exec.args",
           "artifact",
@@ -114,7 +115,7 @@ class CommandsTest {
     if (name.equals("test")) {
       assertThat(sources).as(command).contains("class " + property.substring("test=".length()));
     } else if (!STANDARD_PROPERTIES.contains(name)) {
-      assertThat(poms + sources).as(command).contains(name);
+      assertThat((poms + sources).contains(name)).as("%s: %s exists", command, name).isTrue();
     }
   }
 

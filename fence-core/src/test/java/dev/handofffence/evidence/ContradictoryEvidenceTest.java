@@ -13,6 +13,7 @@ import dev.handofffence.evidence.Shop.Match;
 import dev.handofffence.operator.WorkConflict;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -38,6 +39,7 @@ class ContradictoryEvidenceTest {
     "IDEMPOTENT, PAY, RX XR",
     "MANUAL_RESOLUTION, PAY, RX XR"
   })
+  @Tag("slow")
   void contradiction_makesTheEffectUnknownInAnyOrder(
       ProviderSafety safety, Reply reply, String sequences) {
     shop.deploy(safety);

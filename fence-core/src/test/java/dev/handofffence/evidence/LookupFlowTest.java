@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -77,6 +78,7 @@ class LookupFlowTest {
   }
 
   @Test
+  @Tag("slow")
   void backgroundWorker_continuesAsTheRateAllows() {
     flow.overrideLimit(BANK, Limit.rate(1, Duration.ofSeconds(1)), AUDIT);
 

@@ -37,6 +37,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -56,6 +57,7 @@ class SettlementTest {
 
   @ParameterizedTest
   @EnumSource(names = {"PROVIDER_KEYED", "RECONCILE_BEFORE_RETRY", "MANUAL_RESOLUTION"})
+  @Tag("slow")
   void report_resolvesJobsAndFindsEachDisagreement_inADryRunAndWhenRepeated(ProviderSafety safety) {
     shop.deploy(safety);
     shop.attempt("paid");

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.Test;
  * <p>{@link Merchant} enqueues four jobs per order. Their states are listed in this sequence:
  * IDEMPOTENT, PROVIDER_KEYED, RECONCILE_BEFORE_RETRY, MANUAL_RESOLUTION.
  */
+@Tag("slow")
 class BackgroundReviewTest {
   private static final Duration NEVER = Duration.ofHours(1);
 
@@ -75,7 +76,6 @@ class BackgroundReviewTest {
   }
 
   @Test
-  @Tag("slow")
   void backlogOfSeveralBatches_isReviewedAndRunOnce() {
     var contract = Merchant.contract(ProviderSafety.PROVIDER_KEYED);
     merchant.queue.enqueueAllAndCommit(

@@ -55,7 +55,13 @@ class FenceAfterFailoverTest {
   @Parameter
   Entry entry;
 
-  @AutoClose private final Store store = new Store();
+  @AutoClose
+  private final Store store =
+      new Store(
+          TABLES.stream()
+              .map(table -> "CREATE TABLE public.%1$s (LIKE durable.%1$s)".formatted(table))
+              .toArray(String[]::new));
+
   private final WorkContract<String, String> contract =
       Store.testContract(ProviderSafety.PROVIDER_KEYED);
   private final WorkRequest<String, String> request = Store.request(contract);
@@ -237,7 +243,7 @@ class FenceAfterFailoverTest {
   /** Copies the rows that the standby has received. */
   private void replicate() {
     for (String table : TABLES) {
-      store.database.execute("CREATE TABLE public.%1$s AS TABLE durable.%1$s".formatted(table));
+      store.database.execute("INSERT INTO public.%1$s TABLE durable.%1$s".formatted(table));
     }
   }
 

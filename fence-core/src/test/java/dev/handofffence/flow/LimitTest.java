@@ -31,6 +31,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -103,6 +104,7 @@ class LimitTest {
   }
 
   @Test
+  @Tag("slow")
   void threeWorkers_giveEqualScopesEqualShares() {
     var contract = contract().provider(Provider.named("shared").limit(Limit.concurrency(2)));
     flow.enqueue(contract, 80, "a", "b", "c");
@@ -131,6 +133,7 @@ class LimitTest {
    * query scans {@code durable.pause} once, so the test counts those scans.
    */
   @Test
+  @Tag("slow")
   void saturatedWorker_doesNotSpin() {
     var contract = contract().provider(Provider.named("rare").limit(Limit.rate(1, DAY)));
     try (FlowFixture isolated = new FlowFixture(Store.unpooled())) {

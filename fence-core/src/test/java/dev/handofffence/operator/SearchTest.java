@@ -16,6 +16,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -31,6 +32,7 @@ class SearchTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 3, 150})
+  @Tag("slow")
   void oldMatches_areFoundInAnyNumberOfScopes(int scopes) {
     WorkQueue queue = store.queue().scope("tenant-0");
     for (String key : List.of("refund-retrying", "refund-failed", "refund-ambiguous")) {

@@ -18,6 +18,7 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -93,6 +94,7 @@ class StatisticsTest {
   }
 
   @Test
+  @Tag("slow")
   void worker_samplesTheBacklogAndReportsWithItsHeartbeat() {
     WorkContract<String, String> waiting = newContract();
     WorkRows.of(store.database, waiting).write(3);

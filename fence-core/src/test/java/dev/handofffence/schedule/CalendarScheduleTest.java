@@ -356,6 +356,7 @@ class CalendarScheduleTest {
   /** The backup has one day, the lost change had the other, and the change may be repeated. */
   @ParameterizedTest
   @CsvSource({"1, 2, true", "1, 2, false", "2, 1, true", "2, 1, false", "20, 1, true"})
+  @Tag("slow")
   void restoreThatLosesATimingChange_repeatsNoCharge(int day, int newDay, boolean isRepeated) {
     queue.schedule(monthly(day, 9, "UTC"));
     store.database.execute("CREATE TABLE public.backup AS TABLE durable.schedule");

@@ -40,6 +40,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -410,6 +411,7 @@ class ScheduleTest {
     "RECONCILE_BEFORE_RETRY, false",
     "MANUAL_RESOLUTION, false"
   })
+  @Tag("slow")
   void lostTimingChange_suspendsTheRunsOfTheOldTiming(ProviderSafety safety, boolean rotate) {
     contract = Store.testContract(safety);
     queue.schedule(daily("old").catchUp(CatchUp.ALL));

@@ -20,6 +20,7 @@ import org.flywaydb.core.Flyway;
 import org.flywaydb.core.api.MigrationInfo;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -89,6 +90,7 @@ class MigrationLockTest {
 
   @ParameterizedTest
   @MethodSource("scripts")
+  @Tag("slow")
   void migration_waitsForAnOpenRuntimeTransaction(String script) throws SQLException {
     applyScriptsBefore(script);
     String before = relationCount();

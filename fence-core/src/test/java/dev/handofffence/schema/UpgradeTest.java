@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.UUID;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Applies the migrations of later releases to a store that this release is using. */
 @Timeout(300)
+@Tag("slow")
 class UpgradeTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Splits a store by copying its database, both as documented and with the likely mistakes. */
+@Tag("slow")
 class SplitTest {
 
   private final PostgresServer server = PostgresServer.shared();
@@ -43,7 +44,6 @@ class SplitTest {
   }
 
   @Test
-  @Tag("slow")
   void documentedProcedure_sendsEachEffectOnce() {
     SplitProcedure.verify(original, this::copy);
   }

@@ -9,6 +9,7 @@ import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.store.WorkStore.Finding;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -42,6 +43,7 @@ class CheckTest {
           operator   | SELECT ON durable.all_scopes                 | SELECT on all_scopes
           operator   | EXECUTE ON FUNCTION durable.lock_exclusively | EXECUTE on lock_exclusively
           """)
+  @Tag("slow")
   void missingGrant_isReportedUntilTheNextDeployment(
       String service, String grant, String reported) {
     database.execute("REVOKE %s FROM fence_it_%s".formatted(grant, service));

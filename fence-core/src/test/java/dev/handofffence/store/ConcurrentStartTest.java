@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that several application instances can deploy the same store concurrently. */
@@ -30,6 +31,7 @@ class ConcurrentStartTest {
   }
 
   @Test
+  @Tag("slow")
   void instances_deployAnEmptyDatabaseConcurrently() throws Exception {
     String name = server.createDatabase();
     try {

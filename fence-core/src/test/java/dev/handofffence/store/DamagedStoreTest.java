@@ -21,6 +21,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -57,6 +58,7 @@ class DamagedStoreTest {
           DROP POLICY scope_isolation ON durable.dispatch              | dispatch: its row-level security policy is missing
           ALTER VIEW durable.dispatch_queue OWNER TO fence_it_operator | dispatch_queue: its owner does not own the tables
           """)
+  @Tag("slow")
   void damageThatHidesJobs_isReportedByCheckAndByTheWorker(String damage, String message) {
     database.executeWithoutTriggers(damage);
 

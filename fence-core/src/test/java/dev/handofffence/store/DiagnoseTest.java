@@ -94,6 +94,7 @@ class DiagnoseTest {
     "5s, 30s, 1min, off, synchronous_commit.",
     "0, 0, 0, on, lock_timeout. statement_timeout. idle_in_transaction_session_timeout."
   })
+  @Tag("slow")
   void unsafeSessionSettings_areReported(
       String lock, String statement, String idle, String commit, String expected) {
     try (TestRole role = newRuntimeRole()) {

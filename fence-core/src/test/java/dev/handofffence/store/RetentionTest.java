@@ -37,6 +37,7 @@ import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -191,6 +192,7 @@ class RetentionTest {
   }
 
   @Test
+  @Tag("slow")
   void scopeLargerThanOneBatch_isPurgedCompletely() {
     WorkQueue queue = fixture.store.queue().scope(scope);
     queue.enqueueAllAndCommit(
@@ -207,6 +209,7 @@ class RetentionTest {
   }
 
   @Test
+  @Tag("slow")
   void moreScopesThanOneBatchAllows_arePurgedCompletely() {
     WorkRows.of(fixture.store.database, CONTRACT).inScopes("'tenant-' || n").writeSucceeded(250);
     clock.advance(Duration.ofDays(366));
@@ -362,6 +365,7 @@ class RetentionTest {
   }
 
   @Test
+  @Tag("slow")
   void purgeThatRunsOutOfTime_resumesOnTheNextCall() {
     WorkRows.of(fixture.store.database, CONTRACT).inScopes("'tenant-' || n").writeSucceeded(250);
     clock.advance(Duration.ofDays(31));

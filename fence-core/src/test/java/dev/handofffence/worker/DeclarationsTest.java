@@ -34,6 +34,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,6 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs two versions of an application that declare different schedules and providers. */
 @Timeout(300)
+@Tag("slow")
 class DeclarationsTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final Duration DAY = Duration.ofDays(1);

@@ -15,6 +15,7 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -161,6 +162,7 @@ class FairSchedulingTest {
 
   @ParameterizedTest
   @ValueSource(ints = {4, 12})
+  @Tag("slow")
   void lockedJobs_doNotHideTheRestOfTheirScope(int lockedJobs) throws SQLException {
     var contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     Worker.Builder worker = newWorker(1, contract);

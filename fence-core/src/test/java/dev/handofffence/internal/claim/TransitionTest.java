@@ -18,6 +18,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -101,6 +102,7 @@ class TransitionTest {
 
   @ParameterizedTest
   @EnumSource(names = "LOST", mode = EnumSource.Mode.EXCLUDE)
+  @Tag("slow")
   void singleOutcome_followsTransitionTable(Exit exit) throws SQLException {
     check(exit, TransitionTest::finishBlocking);
   }

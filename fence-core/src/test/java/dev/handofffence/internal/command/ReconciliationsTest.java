@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -97,6 +98,7 @@ class ReconciliationsTest {
   }
 
   @Test
+  @Tag("slow")
   void backlogOfOneScope_doesNotStarveOthers() throws SQLException {
     for (int i = 0; i < 30; i++) {
       dueJob(scope);

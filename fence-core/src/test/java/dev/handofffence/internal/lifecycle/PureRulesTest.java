@@ -16,6 +16,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import dev.handofffence.internal.store.Envelope;
+import dev.handofffence.internal.store.TimeLimits;
 import java.time.InstantSource;
 import java.util.Calendar;
 import java.util.Date;
@@ -36,6 +37,7 @@ class PureRulesTest {
       resideInAPackage(PACKAGE)
           .and(not(nameMatching(".*Sql(\\$.*)?")))
           .and(not(belongToAnyOf(Jobs.class, JobDecoder.class, Addressee.class)))
+          .or(belongToAnyOf(TimeLimits.class))
           .or(belongToAnyOf(Envelope.class)); // the ledger compares encrypted results
 
   private static final JavaClasses RULES =

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.fixture.CapturedLog;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,6 +19,7 @@ class FailureLogTest {
   private final FailureLog failures = new FailureLog(() -> now);
 
   @Test
+  @Tag("slow")
   void outageOfSevenMinutes_logsOneTraceAndTenLinesAMinute() {
     for (int attempt = 0; attempt < 2_100; attempt++) {
       fail(new IllegalStateException("request " + attempt + " failed"));

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -96,6 +97,7 @@ class CliSecurityTest {
    */
   @ParameterizedTest
   @ValueSource(strings = {"%p_runtime", "%p_viewer"})
+  @Tag("slow")
   void failedInit_leavesNoRoleWithAnUnknownPassword(String role) {
     try (Shell shell = new Shell()) {
       shell.sql("CREATE ROLE " + role + " LOGIN CREATEDB");

@@ -84,6 +84,7 @@ class DoctorCommandTest {
 
   @ParameterizedTest
   @CsvSource({"0, 1s", "2s, 2s", "30s, 0"})
+  @Tag("slow")
   void suggestedFix_keepsTheLockTimeoutBelowTheStatementTimeout(String lock, String statement)
       throws IOException {
     setTimeouts(lock, statement);

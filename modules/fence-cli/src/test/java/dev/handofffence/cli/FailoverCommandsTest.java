@@ -11,11 +11,11 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the subcommands of {@code fence failover}. */
 class FailoverCommandsTest {
-  @AutoClose private final Shell shell = new Shell();
+  @AutoClose private final Shell shell = Shell.initialized();
 
   @Test
   void failover_isListedAndAcknowledged() {
-    initAndRestore();
+    restore();
 
     assertThat(shell.fence("failover", "configure", "--reason", "test").exit())
         .isEqualTo(ExitCode.USAGE);
@@ -29,7 +29,7 @@ class FailoverCommandsTest {
 
   @Test
   void show_listsTheWorkersAndExplainsTheEvidence() {
-    initAndRestore();
+    restore();
     shell.sql(
         "INSERT INTO durable.worker_commit VALUES (gen_random_uuid(), 7, now(), now(), 0, 'billing-1')");
     enqueue("order-1");
@@ -42,8 +42,6 @@ class FailoverCommandsTest {
 
   @Test
   void show_withoutAFailover_saysSo() {
-    assertThat(shell.init().exit()).isEqualTo(ExitCode.OK);
-
     assertThat(run("show")).contains("No failover has been recorded.");
     assertThat(run("show --json")).isEqualToIgnoringWhitespace("[]");
     assertThat(shell.fence("failover", "show").err()).isEmpty();
@@ -52,14 +50,14 @@ class FailoverCommandsTest {
 
   @Test
   void show_reportsAnUnrecordedRestore() {
-    initAndRestore();
+    restore();
 
     assertThat(shell.fence("failover", "show").err()).contains("PROMOTION", "not been recorded");
   }
 
   @Test
   void list_reportsAnUnrecordedRestoreWithoutRecordingIt() {
-    initAndRestore();
+    restore();
 
     assertThat(shell.fence("failover", "list").err()).contains("PROMOTION", "not been recorded");
     assertThat(run("list --json")).isEqualToIgnoringWhitespace("[]");
@@ -70,7 +68,7 @@ class FailoverCommandsTest {
 
   @Test
   void list_countsJobsThatBecomeAmbiguousAfterDetection() {
-    initAndRestore();
+    restore();
     enqueue("order-1");
     enqueue("order-2");
 
@@ -81,7 +79,7 @@ class FailoverCommandsTest {
 
   @Test
   void noDataLoss_showsTheJobsAtRiskAndNeedsAConfirmation() {
-    initAndRestore();
+    restore();
     enqueue("order-1");
 
     var result = shell.fence("failover", "no-data-loss", "1", "--reason", "a guess");
@@ -94,7 +92,7 @@ class FailoverCommandsTest {
 
   @Test
   void acknowledge_warnsWhileJobsAreAmbiguous() {
-    initAndRestore();
+    restore();
     enqueue("order-1");
     String[] acknowledge = {"failover", "acknowledge", "1", "--reason", "compared"};
 
@@ -105,11 +103,10 @@ class FailoverCommandsTest {
   }
 
   /**
-   * Creates the store and simulates a restore. The library detects a restore when the server's
-   * timeline ID differs from the one recorded in the store, so this method changes the recorded ID.
+   * Simulates a restore. The library detects a restore when the server's timeline ID differs from
+   * the one recorded in the store, so this method changes the recorded ID.
    */
-  private void initAndRestore() {
-    assertThat(shell.init().exit()).isEqualTo(ExitCode.OK);
+  private void restore() {
     shell.sql("UPDATE durable.server SET timeline = 0");
   }
 

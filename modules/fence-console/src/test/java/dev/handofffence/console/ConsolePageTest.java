@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -19,6 +20,7 @@ class ConsolePageTest {
           "^```java (ConsoleMain.java)\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
 
   @Test
+  @Tag("slow")
   void documentedExample_compiles(@TempDir Path folder) throws IOException {
     Matcher example =
         EXAMPLE_CODE_BLOCK.matcher(Files.readString(Path.of("../../docs/console.md")));

@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -76,6 +77,7 @@ class RequestLimitsTest {
   }
 
   @Test
+  @Tag("slow")
   void refusals_areLoggedAtABoundedRate() {
     PrintStream original = System.err;
     ByteArrayOutputStream log = new ByteArrayOutputStream();

@@ -42,6 +42,7 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.hc.client5.http.impl.classic.HttpClients;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -106,6 +107,7 @@ class HttpClientsTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("slow")
   void fault_neverCausesASecondTransferOrANo(Client client) throws IOException {
     for (String fault : FAULTS) {
       for (Form form : FORMS) {
@@ -186,6 +188,7 @@ class HttpClientsTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("slow")
   void timeout_isAmbiguousAndResetsTheConnection(Client client) {
     Caller http = client.create(Duration.ofMillis(100), () -> {});
     bank.answer(Bank.SILENCE);

@@ -47,6 +47,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -135,6 +136,7 @@ class MailServerTest {
     "END_OF_DATA, 451, smtp_451",
     "END_OF_DATA, 452, smtp_452"
   })
+  @Tag("slow")
   void replyThatDoesNotBlameTheMessage_isRetried(Step step, String reply, String code) {
     smtp.replyNext(step, reply + " Not now");
     send(ADA);

@@ -13,6 +13,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.util.Map;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -25,6 +26,7 @@ import org.springframework.web.servlet.function.RouterFunction;
  * Spring AOT evaluates bean conditions with the properties of the build. These tests therefore
  * exchange the properties after Spring has evaluated the conditions, and before it creates a bean.
  */
+@Tag("slow")
 class AheadOfTimeTest {
 
   private static final Map<String, Object> EVERYTHING =

@@ -50,7 +50,7 @@ import org.springframework.security.web.SecurityFilterChain;
 /** Tests the console with Spring Security, restricted roles and a context path. */
 class ConsoleTest {
 
-  private static final TestDatabase DATABASE = TestDatabase.deployed();
+  private static final TestDatabase DATABASE = TestDatabase.empty();
   private static final String BASE = "/shop/admin/fence";
   private static final String ANONYMOUS = "";
   private static final Pattern HIDDEN_FIELD =

@@ -57,6 +57,7 @@ class SpringPageTest {
       Pattern.compile("<input type=\"hidden\" name=\"([^\"]*)\" value=\"([^\"]*)\">");
 
   @Test
+  @Tag("slow")
   void tutorial_chargesACard(@TempDir Path folder) throws Exception {
     assertThat(extractFiles("spring.md", folder)).isEqualTo(3);
     Path classes = Files.createDirectory(folder.resolve("classes"));

@@ -17,6 +17,7 @@ import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import java.time.Duration;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -40,6 +41,7 @@ class StripeReconcilerTest extends StripeFixture {
   }
 
   @Test
+  @Tag("slow")
   void chargeOnALaterPage_isFound() throws StripeException {
     stripe.setSearchBehind(true);
     stripe.dropNextResponse();

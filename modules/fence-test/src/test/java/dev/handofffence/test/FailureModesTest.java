@@ -104,6 +104,7 @@ final class FailureModesTest {
   }
 
   @Test
+  @Tag("slow")
   void manualResolutionExecutor_passes() {
     assertThatCode(
             () ->
@@ -115,6 +116,7 @@ final class FailureModesTest {
   }
 
   @Test
+  @Tag("slow")
   void idempotentExecutor_needsNoHandoff() {
     assertThatCode(
             () ->
@@ -183,6 +185,7 @@ final class FailureModesTest {
   }
 
   @Test
+  @Tag("slow")
   void executorWithTheReconcilerOfTheGuides_passes() {
     ReconcilingExecutor executor =
         new ReconcilingExecutor(

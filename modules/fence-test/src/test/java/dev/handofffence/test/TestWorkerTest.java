@@ -27,6 +27,7 @@ import javax.sql.DataSource;
 import org.jooq.DSLContext;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests how {@link TestWorker} runs jobs, lists them and simulates the passage of time. */
@@ -132,6 +133,7 @@ final class TestWorkerTest {
   }
 
   @Test
+  @Tag("slow")
   void failureModes_canBeVerifiedDespiteARateLimit() {
     worker.verifyFailureModes(registerRateLimitedExecutor().request("mail-1", "hello"), provider);
   }

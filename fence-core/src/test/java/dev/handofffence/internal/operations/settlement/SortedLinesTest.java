@@ -8,12 +8,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the external sort with more lines than it holds in memory. */
 class SortedLinesTest {
 
   @Test
+  @Tag("slow")
   void linesFromSeveralFiles_areGroupedByJobInTheOrderOfPostgresql() {
     int jobs = 45_000;
     List<UUID> ids =
