@@ -164,7 +164,7 @@ class ShopTest {
     WorkOperator.of(database)
         .resolve(
             WorkFilter.byKey(order.toString()),
-            Evidence.applied("pi_1").withReference("pi_1"),
+            Evidence.applied("pi_1").reference("pi_1"),
             AuditInfo.reason("found at Stripe").actor("anna"));
     runJobs();
     assertThat(job().state()).isEqualTo(WorkState.FAILED);

@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
  * parents and stops its timers.
  *
  * <pre>{@code
- * try (var source = CancellationSource.linkedTo(work.cancellation())) {
+ * try (var source = new CancellationSource(work.cancellation())) {
  *   source.cancelAfter(Duration.ofSeconds(5));
  *   return work.fence().execute(transaction, callback, source.token());
  * }
@@ -105,7 +105,7 @@ public final class CancellationSource implements AutoCloseable {
     private Token() {}
 
     @Override
-    public boolean isCancelled() {
+    public boolean isCanceled() {
       return canceled;
     }
 

@@ -14,7 +14,7 @@ public sealed interface CancellationToken permits CancellationSource.Token, Neve
   }
 
   /** {@return whether this token has been canceled; cancellation is permanent} */
-  boolean isCancelled();
+  boolean isCanceled();
 
   /**
    * Registers an action to run once on the thread that cancels this token. If the token is already
@@ -29,10 +29,10 @@ public sealed interface CancellationToken permits CancellationSource.Token, Neve
   /**
    * Throws if this token has been canceled.
    *
-   * @throws CancellationException if {@link #isCancelled()} is true
+   * @throws CancellationException if {@link #isCanceled()} is true
    */
-  default void throwIfCancelled() {
-    if (isCancelled()) {
+  default void throwIfCanceled() {
+    if (isCanceled()) {
       throw new CancellationException("The operation was canceled by its token");
     }
   }

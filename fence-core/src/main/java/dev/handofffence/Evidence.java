@@ -108,7 +108,7 @@ public final class Evidence<R> {
    * @throws FenceException DUR100 if the reference is invalid, or unless this evidence is {@link
    *     #applied} or {@link #rejected}
    */
-  public Evidence<R> withReference(String operation) {
+  public Evidence<R> reference(String operation) {
     Arguments.reference(operation);
     if (kind != Kind.APPLIED && kind != Kind.REJECTED) {
       throw Arguments.invalid("only applied() and rejected() evidence can have a reference");

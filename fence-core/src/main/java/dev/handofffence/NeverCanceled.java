@@ -5,7 +5,7 @@ enum NeverCanceled implements CancellationToken {
   INSTANCE;
 
   @Override
-  public boolean isCancelled() {
+  public boolean isCanceled() {
     return false;
   }
 

@@ -1,7 +1,7 @@
 package dev.handofffence;
 
 /**
- * The result of {@link WorkQueue#complete}, with which the application reports an outcome that it
+ * The result of {@link WorkQueue#reportOutcome}, with which the application reports an outcome that it
  * received from the provider.
  */
 public enum OutcomeStatus {

@@ -14,7 +14,7 @@ import java.util.UUID;
 public interface Work<P, R> {
 
   /** {@return the job ID} */
-  UUID id();
+  UUID workId();
 
   /**
    * {@return the idempotency key to send to the provider; it is the same for every attempt,

@@ -113,7 +113,7 @@ public interface WorkListener {
      * for example during a shutdown. Always false outside {@code onAttemptFinished}, {@code
      * onOutcomeRecorded} and {@code onCallFailed}.
      */
-    default boolean failed() {
+    default boolean hasFailed() {
       return false;
     }
 

@@ -14,7 +14,7 @@ import java.util.Optional;
  * <pre>{@code
  * public Evidence<String> reconcile(Work<Charge, String> work, CancellationToken cancellation) {
  *   return payments.find(work.providerKey())
- *       .map(id -> Evidence.applied(id).withReference(id))
+ *       .map(id -> Evidence.applied(id).reference(id))
  *       .orElseGet(Evidence::notFound);
  * }
  * }</pre>

@@ -6,7 +6,7 @@ public enum WorkState {
   READY,
   /** Claimed by a worker, which holds a lease and a permit for one effect. */
   LEASED,
-  /** Accepted by the provider and waiting for {@link WorkQueue#complete}. Holds no lease. */
+  /** Accepted by the provider and waiting for {@link WorkQueue#reportOutcome}. Holds no lease. */
   PENDING,
   /** Waiting for a reconciler or an operator. */
   SUSPENDED,

@@ -169,7 +169,7 @@ class ApiMisuseTest {
   @CsvSource({"PROVIDER_KEYED, ready", "MANUAL_RESOLUTION, suspended/manual_resolution"})
   void successWithoutHandoff_isAmbiguous(ProviderSafety safety, String state) {
     Attempted attempted =
-        application.attempt(safety, work -> WorkExit.succeeded(application.send(work.id())));
+        application.attempt(safety, work -> WorkExit.succeeded(application.send(work.workId())));
 
     assertThat(application.store.state(attempted.work())).isEqualTo(state);
     assertThat(application.store.history(attempted.work())).contains("unresolved:DUR124");
@@ -310,7 +310,7 @@ class ApiMisuseTest {
                   contract,
                   context ->
                       context
-                          .handOff(tx -> Application.record(tx, context.id().toString()))
+                          .handOff(tx -> Application.record(tx, context.workId().toString()))
                           .thenSend(
                               key -> {
                                 throw new IllegalStateException("no response");

@@ -294,7 +294,7 @@ class BatchCallbackTest {
 
   private static List<?> values(Work<String, String> work) {
     return List.of(
-        work.id(),
+        work.workId(),
         work.providerKey(),
         work.scope(),
         work.key(),

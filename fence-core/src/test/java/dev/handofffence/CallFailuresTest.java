@@ -248,7 +248,7 @@ class CallFailuresTest {
 
     divisor.set(1);
     store.change("completion_event", work, "due_at = now() + interval '15 minutes'");
-    WorkFilter filter = WorkFilter.all().withContract(handler.contract.name());
+    WorkFilter filter = WorkFilter.all().contract(handler.contract.name());
     WorkFilter approved =
         WorkFilter.exactly(operator.dryRun().retryCalls(filter, AUDIT).preview().jobs());
     assertThat(operator.retryCalls(WorkFilter.exactly(List.of()), AUDIT).changed()).isZero();
@@ -292,7 +292,7 @@ class CallFailuresTest {
     operator.cancel(byId, AUDIT);
     makeOverdue(work);
     WorkFilter byContract =
-        WorkFilter.all().withContract(operator.list(byId, 1).get(0).contractName());
+        WorkFilter.all().contract(operator.list(byId, 1).get(0).contract());
 
     for (WorkFilter filter : List.of(byId, byContract)) {
       assertThat(operator.failingCalls(filter, 10))

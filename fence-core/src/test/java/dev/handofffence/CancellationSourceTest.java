@@ -28,10 +28,10 @@ class CancellationSourceTest {
   @Test
   void repeatedCancel_runsActionOnce() {
     source.token().onCancel(runs::incrementAndGet);
-    assertThat(source.token().isCancelled()).isFalse();
+    assertThat(source.token().isCanceled()).isFalse();
     source.cancel();
     source.cancel();
-    assertThat(source.token().isCancelled()).isTrue();
+    assertThat(source.token().isCanceled()).isTrue();
     assertThat(runs).hasValue(1);
   }
 
@@ -52,10 +52,10 @@ class CancellationSourceTest {
   }
 
   @Test
-  void throwIfCancelled_throwsOnlyAfterCancel() {
-    source.token().throwIfCancelled();
+  void throwIfCanceled_throwsOnlyAfterCancel() {
+    source.token().throwIfCanceled();
     source.cancel();
-    assertThatThrownBy(() -> source.token().throwIfCancelled())
+    assertThatThrownBy(() -> source.token().throwIfCanceled())
         .isInstanceOf(CancellationException.class);
   }
 
@@ -89,37 +89,37 @@ class CancellationSourceTest {
   @Test
   void cancellation_propagatesOnlyFromParentToChild() {
     CancellationSource other = new CancellationSource();
-    try (CancellationSource linked = CancellationSource.linkedTo(source.token(), other.token())) {
+    try (CancellationSource linked = new CancellationSource(source.token(), other.token())) {
       other.cancel();
-      assertThat(linked.token().isCancelled()).isTrue();
-      assertThat(source.token().isCancelled()).isFalse();
+      assertThat(linked.token().isCanceled()).isTrue();
+      assertThat(source.token().isCanceled()).isFalse();
     }
-    try (CancellationSource linked = CancellationSource.linkedTo(source.token())) {
+    try (CancellationSource linked = new CancellationSource(source.token())) {
       linked.cancel();
-      assertThat(source.token().isCancelled()).isFalse();
+      assertThat(source.token().isCanceled()).isFalse();
     }
   }
 
   @Test
   void linkToCanceledParent_cancelsImmediately() {
     source.cancel();
-    try (CancellationSource linked = CancellationSource.linkedTo(source.token())) {
-      assertThat(linked.token().isCancelled()).isTrue();
+    try (CancellationSource linked = new CancellationSource(source.token())) {
+      assertThat(linked.token().isCanceled()).isTrue();
     }
   }
 
   @Test
   void closedSource_ignoresParents() {
-    CancellationSource linked = CancellationSource.linkedTo(source.token());
+    CancellationSource linked = new CancellationSource(source.token());
     linked.close();
     source.cancel();
-    assertThat(linked.token().isCancelled()).isFalse();
+    assertThat(linked.token().isCanceled()).isFalse();
   }
 
   @Test
   void expiredTimeout_cancels() {
     source.cancelAfter(Duration.ofDays(1)).cancelAfter(Duration.ofMillis(1));
-    await().atMost(Duration.ofMinutes(5)).until(source.token()::isCancelled);
+    await().atMost(Duration.ofMinutes(5)).until(source.token()::isCanceled);
     source.close();
   }
 
@@ -143,13 +143,13 @@ class CancellationSourceTest {
         Thread.onSpinWait();
       }
       closing.close();
-      closed.put(closing.token(), closing.token().isCancelled());
+      closed.put(closing.token(), closing.token().isCanceled());
     }
     source.cancelAfter(Duration.ofMillis(100));
-    await().atMost(Duration.ofMinutes(5)).until(source.token()::isCancelled);
+    await().atMost(Duration.ofMinutes(5)).until(source.token()::isCanceled);
 
     closed.forEach(
-        (token, wasCancelled) -> assertThat(token.isCancelled()).isEqualTo(wasCancelled));
+        (token, wasCanceled) -> assertThat(token.isCanceled()).isEqualTo(wasCanceled));
   }
 
   @Test

@@ -85,7 +85,7 @@ class CompletionCallbackTest {
             try (var statement = connection.createStatement()) {
               statement.execute(
                   "INSERT INTO app.marker VALUES ('%s %s')"
-                      .formatted(work.id(), completion.strip()));
+                      .formatted(work.workId(), completion.strip()));
             }
           });
       if (remainingFailures.getAndDecrement() > 0) {

@@ -118,7 +118,7 @@ class HandoffExitsTest {
         application.attempt(
             ProviderSafety.PROVIDER_KEYED,
             work -> {
-              application.store.expireLease(work.id());
+              application.store.expireLease(work.workId());
               return work.handOff(tx -> Application.record(tx, "refused"))
                   .thenSend(application::send);
             });
@@ -134,7 +134,7 @@ class HandoffExitsTest {
         application.attempt(
             ProviderSafety.PROVIDER_KEYED,
             work -> {
-              application.store.passDeadline(work.id());
+              application.store.passDeadline(work.workId());
               return work.handOff(tx -> true).thenSend(application::send);
             });
 

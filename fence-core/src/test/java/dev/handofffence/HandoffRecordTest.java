@@ -73,11 +73,11 @@ class HandoffRecordTest {
           try (CallerSession session = CallerSession.open(STORE.database)) {
             prepare(work, session);
             loseLease(work);
-            states.add(STORE.state(work.id()));
+            states.add(STORE.state(work.workId()));
             session.execute(commits ? "COMMIT" : "ROLLBACK");
           }
           recover();
-          states.add(STORE.state(work.id()));
+          states.add(STORE.state(work.workId()));
           return WorkExit.retryBeforeEffect("stalled");
         });
 
@@ -95,7 +95,7 @@ class HandoffRecordTest {
                         tx -> {
                           tx.execute("SELECT pg_sleep(0.1)"); // no real lease expires sooner
                           loseLease(work);
-                          return states.add(STORE.state(work.id()));
+                          return states.add(STORE.state(work.workId()));
                         })
                     .thenSend(APPLICATION::send));
 
@@ -135,8 +135,8 @@ class HandoffRecordTest {
           try (CallerSession session = CallerSession.open(STORE.database)) {
             HandoffResult handoff = prepare(work, session);
             session.commit();
-            STORE.requestCancellation(work.id());
-            Awaitility.await().atMost(TIMEOUT).until(work.cancellation()::isCancelled);
+            STORE.requestCancellation(work.workId());
+            Awaitility.await().atMost(TIMEOUT).until(work.cancellation()::isCanceled);
             work.fence().requireCommitted(handoff);
             return WorkExit.succeeded(APPLICATION.send(work.providerKey()));
           } catch (CancellationException e) {
@@ -190,12 +190,12 @@ class HandoffRecordTest {
         Application.contract(MANUAL_RESOLUTION),
         work -> {
           if (decision.equals("refused")) {
-            STORE.requestCancellation(work.id());
+            STORE.requestCancellation(work.workId());
           }
           return work.handOff(
                   tx -> {
                     if (decision.equals("expired")) {
-                      STORE.expireLease(work.id());
+                      STORE.expireLease(work.workId());
                       tx.execute("SELECT pg_sleep(0.1)"); // no real lease expires sooner
                     }
                     return !decision.equals("denied");
@@ -230,7 +230,7 @@ class HandoffRecordTest {
   }
 
   private static void loseLease(WorkContext<?, ?> work) {
-    STORE.expireLease(work.id());
+    STORE.expireLease(work.workId());
     recover();
   }
 

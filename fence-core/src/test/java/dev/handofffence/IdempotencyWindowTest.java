@@ -67,7 +67,7 @@ class IdempotencyWindowTest {
     WorkContract<String, String> contract = loseResponse(RetryPolicy.maxAttempts(1));
     billing.advance(ofDays(30));
 
-    CommandResult result = store.operator().retry(billing.all().withKey("order"), AUDIT);
+    CommandResult result = store.operator().retry(billing.all().key("order"), AUDIT);
 
     assertNotRepeatedAfter(Duration.ZERO, contract);
     assertThat(result).hasToString("0 changed, 1 refused with DUR130");
@@ -77,7 +77,7 @@ class IdempotencyWindowTest {
   void delayedJobStartedEarly_windowStartsAtTheAttempt() {
     WorkContract<String, String> contract = keyed(Store.LONG_BACKOFF.maxAge(ofHours(20)));
     billing.queue().enqueueAndCommit(contract.request("order", "x").delay(ofDays(7)));
-    store.operator().retry(billing.all().withKey("order"), AUDIT);
+    store.operator().retry(billing.all().key("order"), AUDIT);
     billing.chargeAndLoseResponse(contract);
 
     assertNotRepeatedAfter(ofHours(25), contract);

@@ -7,6 +7,7 @@ import static dev.handofffence.fixture.EnqueueFixture.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.EnqueueFixture;
@@ -140,7 +141,7 @@ class IsolationLevelsTest {
   }
 
   private void rotateEpoch() {
-    WorkStore.of(fixture.database().owner()).rotateEpoch("dora", "restored");
+    WorkStore.of(fixture.database().owner()).rotateEpoch(AuditInfo.reason("restored").actor("dora"));
   }
 
   private WorkQueue in(CallerSession caller) {

@@ -81,7 +81,7 @@ class RequestLimitsTest {
   void malformedIdentifiers_areRejected(String value, String violation) {
     for (ThrowingCallable call :
         List.<ThrowingCallable>of(
-            () -> WorkFilter.all().withScope(value),
+            () -> WorkFilter.all().scope(value),
             () -> SEND.request("k1", "x").header(value, "x"),
             () -> contract(value))) {
       assertInvalid(call, violation);
@@ -102,7 +102,7 @@ class RequestLimitsTest {
   void identifiersThatAreTooLong_areRejected() {
     String longest = "x".repeat(200);
     assertThat(SEND.request(longest, "x").key()).isEqualTo(longest);
-    assertInvalid(() -> WorkFilter.all().withScope(longest + "x"), "201 characters");
+    assertInvalid(() -> WorkFilter.all().scope(longest + "x"), "201 characters");
     assertInvalid(() -> contract(longest + "x"), "201 characters");
     assertInvalid(() -> SEND.request(longest + "x", "x"), "was 201");
   }

@@ -88,7 +88,7 @@ class RetryBudgetTest {
     billing.advance(ofDays(2));
     billing.exitWith(contract, WorkExit.failedWithoutEffect("bad_credentials"));
 
-    store.operator().retry(billing.all().withKey("order"), AUDIT);
+    store.operator().retry(billing.all().key("order"), AUDIT);
     billing.charge(contract);
 
     assertThat(billing.charges()).isOne();

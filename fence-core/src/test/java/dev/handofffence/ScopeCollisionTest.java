@@ -26,7 +26,7 @@ class ScopeCollisionTest {
     // and "intruder" is a different name with the same hash.
     ScopedRows.simulateCollision(store.database);
     String before = store.snapshotOf(job);
-    WorkFilter filter = WorkFilter.all().withScope("intruder");
+    WorkFilter filter = WorkFilter.all().scope("intruder");
     AuditInfo audit = AuditInfo.reason("a test");
 
     assertThatThrownBy(() -> queue.enqueueAndCommit(charge.request("order-1", "a note")))

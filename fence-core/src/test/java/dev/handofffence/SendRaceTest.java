@@ -93,7 +93,7 @@ class SendRaceTest {
       case DISABLE_SCOPE -> store.operator().disableScope(Store.SCOPE, AuditInfo.reason("left"));
       case ROTATE_EPOCH -> store.rotateEpoch();
       case EVIDENCE ->
-          queue.complete(contract, work.providerKey(), "reference", Evidence.applied("paid"));
+          queue.reportOutcome(contract, work.providerKey(), "reference", Evidence.applied("paid"));
     }
   }
 

@@ -85,7 +85,7 @@ class SingleRoleTest {
         .containsExactly(List.of("CANCELED"), List.of("CANCELED"), List.of("READY"));
     assertThat(db.fetch("SELECT * FROM durable.work_status")).as("no scope is set").isEmpty();
     assertThat(queue.find(contract, "order-1")).isEmpty();
-    assertThat(operator.list(WorkFilter.all().withScope("untouched"), 10)).hasSize(1);
+    assertThat(operator.list(WorkFilter.all().scope("untouched"), 10)).hasSize(1);
     assertThat(operator.counts()).hasSize(3).allMatch(count -> count.count() == 1);
   }
 

@@ -47,7 +47,7 @@ class StartTimeTest {
     billing.queue().enqueueAndCommit(contract.request("order", "x").delay(ofDays(30)));
     store.operator().cancel(billing.all(), AUDIT);
 
-    store.operator().retry(billing.all().withKey("order").includingCanceled(), AUDIT);
+    store.operator().retry(billing.all().key("order").includingCanceled(), AUDIT);
 
     assertRunsAfter(ofDays(30), contract);
   }

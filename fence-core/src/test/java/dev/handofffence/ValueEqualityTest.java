@@ -60,7 +60,7 @@ class ValueEqualityTest {
         Settlement.of("a", FIRST, THIRD).inScope("a"),
         SettlementLine.applied("a"),
         SettlementLine.applied("b"),
-        SettlementLine.applied("a").withProviderKey(ID),
+        SettlementLine.applied("a").providerKey(ID),
         SettlementLine.rejected("a", "declined"),
         WorkRevision.of("a", ID, 1),
         WorkRevision.of("b", ID, 1),

@@ -62,7 +62,7 @@ class WorkListenerTest {
         .allSatisfy(
             event -> {
               assertThat(event.code()).contains(code);
-              assertThat(event.failed()).isEqualTo(failed);
+              assertThat(event.hasFailed()).isEqualTo(failed);
             });
   }
 }

@@ -21,7 +21,7 @@ class Fence {
   WorkQueue queue(DataSource dataSource, TransactionManager manager, EntityManager entities) {
     WorkStore.of(dataSource).deploy();
     return WorkQueue.builder(dataSource)
-        .transactions(JtaTransactions.of(manager, dataSource).withJpa(entities))
+        .transactions(JtaTransactions.of(manager, dataSource).jpa(entities))
         .build();
   }
 

@@ -48,7 +48,7 @@ record SendPayout(DSLContext dsl, PayoutProvider provider) implements WorkExecut
                 var decision =
                     fence.execute(
                         cfg, (tx, token) -> authorizeAndRecord(tx.dsl(), work), cancellation);
-                cancellation.throwIfCancelled(); // before the commit
+                cancellation.throwIfCanceled(); // before the commit
                 return decision;
               });
       if (result instanceof OperationResult.Failure<HandoffResult> refused) {
@@ -58,7 +58,7 @@ record SendPayout(DSLContext dsl, PayoutProvider provider) implements WorkExecut
         return failedWithoutEffect("payout_denied");
       }
       fence.requireCommitted(result.orElseThrow());
-      cancellation.throwIfCancelled(); // before the send
+      cancellation.throwIfCanceled(); // before the send
     } catch (CancellationException e) {
       return retryBeforeEffect("canceled");
     } catch (RuntimeException e) {

@@ -74,7 +74,7 @@ class CitusCommitIT {
 
     assertAtomic(
         queue ->
-            queue.complete(
+            queue.reportOutcome(
                 ChargeCard.CONTRACT,
                 queue.find(ChargeCard.CONTRACT, key).orElseThrow().providerKey(),
                 "ch_1",

@@ -4,6 +4,7 @@ import static dev.handofffence.testing.CitusNode.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkQueue;
@@ -152,7 +153,7 @@ class CitusDeploymentIT {
       assertNamesDataNode(store::deploy);
       assertNamesDataNode(store::storeId);
       assertNamesDataNode(store::epoch);
-      assertNamesDataNode(() -> store.eraseScope("default", "test", "test"));
+      assertNamesDataNode(() -> store.eraseScope("default", AuditInfo.reason("test").actor("test")));
       assertNamesDataNode(() -> WorkQueue.of(source));
       assertNamesDataNode(() -> queue.enqueueAndCommit(request));
       assertNamesDataNode(() -> queue.find(ChargeCard.CONTRACT, "order"));

@@ -35,7 +35,7 @@ record InterceptedExecutor(
 
   @Override
   public WorkExit<String> execute(WorkContext<Payout, String> work) throws Exception {
-    try (CancellationSource source = CancellationSource.linkedTo(work.cancellation())) {
+    try (CancellationSource source = new CancellationSource(work.cancellation())) {
       return execute(work, source);
     }
   }

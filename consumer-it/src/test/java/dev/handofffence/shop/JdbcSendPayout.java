@@ -47,7 +47,7 @@ record JdbcSendPayout(DataSource dataSource, PayoutProvider provider)
           result =
               fence.execute(
                   connection, (tx, token) -> authorizeAndRecord(DSL.using(tx), work), cancellation);
-          cancellation.throwIfCancelled(); // before the commit
+          cancellation.throwIfCanceled(); // before the commit
           connection.commit();
         } catch (SQLException | RuntimeException e) {
           try {
@@ -65,7 +65,7 @@ record JdbcSendPayout(DataSource dataSource, PayoutProvider provider)
         return failedWithoutEffect("payout_denied");
       }
       fence.requireCommitted(result.orElseThrow());
-      cancellation.throwIfCancelled(); // before the send
+      cancellation.throwIfCanceled(); // before the send
     } catch (CancellationException e) {
       return retryBeforeEffect("canceled");
     } catch (SQLException | RuntimeException e) {

@@ -5,6 +5,7 @@ import static dev.handofffence.shop.db.Tables.ORDERS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.testing.PostgresServer;
@@ -86,7 +87,7 @@ class PlainFlywayTest {
     assertThat(store.check()).isEmpty();
     assertThat(store.epoch()).contains(epoch);
     assertThat(library(settings).load().migrate().migrationsExecuted).isZero();
-    assertThat(store.rotateEpoch("olga", "restore")).isNotEqualTo(epoch);
+    assertThat(store.rotateEpoch(AuditInfo.reason("restore").actor("olga"))).isNotEqualTo(epoch);
   }
 
   @Test

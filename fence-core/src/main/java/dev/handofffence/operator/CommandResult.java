@@ -37,7 +37,7 @@ public final class CommandResult {
    * @param preview the jobs that would change
    * @return a copy with this preview
    */
-  public CommandResult withPreview(Preview preview) {
+  public CommandResult preview(Preview preview) {
     return new CommandResult(changed, refused, Objects.requireNonNull(preview, "preview"));
   }
 

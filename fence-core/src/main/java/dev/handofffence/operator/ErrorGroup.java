@@ -27,7 +27,7 @@ public interface ErrorGroup {
    * {@return whether the executor reported a rejection or a permanent failure, as opposed to a
    * retryable or ambiguous error}
    */
-  boolean declined();
+  boolean isDeclined();
 
   /** {@return the number of attempts in the period that the statistics cover} */
   long attempts();

@@ -115,7 +115,7 @@ public final class Explanation {
       case SUCCEEDED ->
           untimed(work.effect() == Effect.YES ? "Confirmed" : "Its success no longer stands");
       case FAILED ->
-          untimed(work.rejected() ? "Rejected by the provider" : "No further attempt is planned");
+          untimed(work.isRejected() ? "Rejected by the provider" : "No further attempt is planned");
       case CANCELED -> untimed("Canceled before it completed");
     };
   }
@@ -125,7 +125,7 @@ public final class Explanation {
    * Such a job keeps its original suspend reason, which no longer explains why it waits.
    */
   private static boolean isResolved(WorkView work) {
-    return !work.ambiguous()
+    return !work.isAmbiguous()
         && work.suspendReason().orElseThrow().problem() == Problem.AMBIGUOUS_OUTCOME;
   }
 

@@ -25,14 +25,14 @@ public interface FailoverView {
    * this is the confirmation of the {@linkplain #workers workers} of a promotion or an operator's
    * confirmation (protocol section 4).
    */
-  boolean sendsIntact();
+  boolean hasIntactSends();
 
   /**
    * {@return whether no commit was lost} The basis for this is a promotion under declared
    * synchronous replication that a worker has confirmed and none has contradicted, or an operator's
    * confirmation.
    */
-  boolean lossless();
+  boolean isLossless();
 
   /**
    * {@return the workers that were registered at the failover, and any other worker that has

@@ -20,7 +20,7 @@ public interface ProviderView {
   Limit limit();
 
   /** {@return whether an operator has overridden the limit that the application declares} */
-  boolean overridden();
+  boolean isOverridden();
 
   /** {@return the number of leased jobs} */
   int running();

@@ -33,7 +33,7 @@ public interface ScheduleView {
    * {@return true if the schedule is declared in code on a worker; false if the application stored
    * it with {@code WorkQueue.schedule}}
    */
-  boolean declared();
+  boolean isDeclared();
 
   /** {@return the current status} */
   Status status();

@@ -9,7 +9,7 @@ import java.util.stream.Stream;
  *
  * <pre>{@code
  * SettlementResult result =
- *     operator.settlements().reconcile(Settlement.of("charge-card", from, to), lines, audit);
+ *     operator.settlements().applyReport(Settlement.of("charge-card", from, to), lines, audit);
  * }</pre>
  */
 public interface SettlementAdmin {
@@ -34,7 +34,7 @@ public interface SettlementAdmin {
    *     has changed in these cases. DUR118 if a job stays locked for ten seconds
    * @throws java.io.UncheckedIOException if a temporary file cannot be written or read
    */
-  SettlementResult reconcile(Settlement settlement, Stream<SettlementLine> lines, AuditInfo audit);
+  SettlementResult applyReport(Settlement settlement, Stream<SettlementLine> lines, AuditInfo audit);
 
   /**
    * {@return up to 1,000 unacknowledged operations that match no job, oldest first} An operation

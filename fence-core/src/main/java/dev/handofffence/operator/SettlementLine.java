@@ -56,7 +56,7 @@ public final class SettlementLine {
    * @param key the provider key
    * @return a copy with this key
    */
-  public SettlementLine withProviderKey(UUID key) {
+  public SettlementLine providerKey(UUID key) {
     return new SettlementLine(reference, Optional.of(key), rejectionCode);
   }
 

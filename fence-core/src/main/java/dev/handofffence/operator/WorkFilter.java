@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Selects jobs for a query or command. All conditions must match. Immutable.
  *
  * <pre>{@code
- * WorkFilter outage = WorkFilter.byState(WorkState.FAILED).withCode("provider_503");
+ * WorkFilter outage = WorkFilter.byState(WorkState.FAILED).code("provider_503");
  * }</pre>
  */
 public final class WorkFilter {
@@ -58,7 +58,7 @@ public final class WorkFilter {
    * @throws FenceException DUR100 unless the key has 1 to 200 printable characters
    */
   public static WorkFilter byKey(String key) {
-    return all().withKey(key);
+    return all().key(key);
   }
 
   /**
@@ -68,7 +68,7 @@ public final class WorkFilter {
    * @return a filter with only this condition
    */
   public static WorkFilter byState(WorkState state) {
-    return all().withState(state);
+    return all().state(state);
   }
 
   /**
@@ -78,7 +78,7 @@ public final class WorkFilter {
    * @return a filter with only this condition
    */
   public static WorkFilter byId(UUID workId) {
-    return all().withId(workId);
+    return all().workId(workId);
   }
 
   /**
@@ -89,7 +89,7 @@ public final class WorkFilter {
    * @return a copy with this condition
    * @throws FenceException DUR100 unless the key has 1 to 200 printable characters
    */
-  public WorkFilter withKey(String key) {
+  public WorkFilter key(String key) {
     Identifiers.key(key);
     return with(copy -> copy.key = key);
   }
@@ -100,7 +100,7 @@ public final class WorkFilter {
    * @param state the state
    * @return a copy with this condition
    */
-  public WorkFilter withState(WorkState state) {
+  public WorkFilter state(WorkState state) {
     Objects.requireNonNull(state, "state");
     return with(
         copy -> {
@@ -115,20 +115,20 @@ public final class WorkFilter {
    * @param workId the job ID or the provider key
    * @return a copy with this condition
    */
-  public WorkFilter withId(UUID workId) {
+  public WorkFilter workId(UUID workId) {
     Objects.requireNonNull(workId, "workId");
     return with(copy -> copy.workId = workId);
   }
 
   /**
    * Matches jobs with a status. Each status implies a state, so this replaces any condition set by
-   * {@link #withState}.
+   * {@link #state}.
    *
    * @param status the status
    * @return a copy with this condition
    */
-  public WorkFilter withStatus(WorkStatus status) {
-    return withState(Objects.requireNonNull(status, "status").state())
+  public WorkFilter status(WorkStatus status) {
+    return state(Objects.requireNonNull(status, "status").state())
         .with(copy -> copy.status = status);
   }
 
@@ -140,7 +140,7 @@ public final class WorkFilter {
    * @return a copy with this condition
    * @throws FenceException DUR100 if the prefix is invalid
    */
-  public WorkFilter withKeyPrefix(String prefix) {
+  public WorkFilter keyPrefix(String prefix) {
     Identifiers.key(prefix);
     return with(copy -> copy.keyPrefix = prefix);
   }
@@ -155,20 +155,20 @@ public final class WorkFilter {
    * @return a copy with this condition
    * @throws FenceException DUR100 if no label can have this name or value
    */
-  public WorkFilter withLabel(String name, String value) {
+  public WorkFilter label(String name, String value) {
     Map<String, String> labels = new LinkedHashMap<>(labels());
     labels.put(Identifiers.check("label name", name), Arguments.labelValue(value));
     return with(copy -> copy.labels = Collections.unmodifiableMap(labels));
   }
 
   /**
-   * Like {@link #withLabel}, for a label with any name.
+   * Like {@link #label}, for a label with any name.
    *
    * @param value the exact value
    * @return a copy with this condition
    * @throws FenceException DUR100 unless the value has 1 to 200 printable characters
    */
-  public WorkFilter withLabelValue(String value) {
+  public WorkFilter labelValue(String value) {
     Arguments.labelValue(value);
     return with(copy -> copy.labelValue = value);
   }
@@ -181,7 +181,7 @@ public final class WorkFilter {
    * @return a copy with this condition
    * @throws FenceException DUR100 unless the reference has 1 to 255 printable characters
    */
-  public WorkFilter withReference(String reference) {
+  public WorkFilter reference(String reference) {
     Arguments.reference(reference);
     return with(copy -> copy.reference = reference);
   }
@@ -193,7 +193,7 @@ public final class WorkFilter {
    * @param revision the expected revision
    * @return a copy with this condition
    */
-  public WorkFilter withRevision(long revision) {
+  public WorkFilter revision(long revision) {
     return with(copy -> copy.revision = revision);
   }
 
@@ -204,7 +204,7 @@ public final class WorkFilter {
    * @return a copy with this condition
    * @throws FenceException DUR100 if the scope is not a valid identifier
    */
-  public WorkFilter withScope(String scope) {
+  public WorkFilter scope(String scope) {
     Identifiers.check("scope", scope);
     return with(copy -> copy.scope = scope);
   }
@@ -216,7 +216,7 @@ public final class WorkFilter {
    * @return a copy with this condition
    * @throws FenceException DUR100 unless the name has 1 to 200 characters
    */
-  public WorkFilter withContract(String contract) {
+  public WorkFilter contract(String contract) {
     Arguments.length("contract", contract, 1, 200);
     return with(copy -> copy.contract = contract);
   }
@@ -229,7 +229,7 @@ public final class WorkFilter {
    * @return a copy with this condition
    * @throws FenceException DUR100 unless the code has 1 to 200 characters
    */
-  public WorkFilter withCode(String code) {
+  public WorkFilter code(String code) {
     Arguments.length("code", code, 1, 200);
     return with(copy -> copy.code = code);
   }
@@ -240,7 +240,7 @@ public final class WorkFilter {
    * @param effect the effect
    * @return a copy with this condition
    */
-  public WorkFilter withEffect(Effect effect) {
+  public WorkFilter effect(Effect effect) {
     Objects.requireNonNull(effect, "effect");
     return with(copy -> copy.effect = effect);
   }
@@ -382,7 +382,7 @@ public final class WorkFilter {
   }
 
   /** {@return the lower bound of the last change, if set} */
-  public Optional<Instant> since() {
+  public Optional<Instant> changedSince() {
     return Optional.ofNullable(criteria.since);
   }
 

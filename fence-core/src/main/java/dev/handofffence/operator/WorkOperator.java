@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * WorkOperator operator = WorkOperator.of(dataSource);
  * CommandResult result =
  *     operator.retry(
- *         WorkFilter.byState(WorkState.FAILED).withCode("provider_503"),
+ *         WorkFilter.byState(WorkState.FAILED).code("provider_503"),
  *         AuditInfo.reason("provider outage is over").commandId("INC-42"));
  * }</pre>
  *

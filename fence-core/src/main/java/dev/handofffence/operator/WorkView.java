@@ -32,7 +32,7 @@ public interface WorkView {
   boolean isPurged();
 
   /** {@return the contract name} */
-  String contractName();
+  String contract();
 
   /** {@return the contract version} */
   int contractVersion();
@@ -100,10 +100,10 @@ public interface WorkView {
   /**
    * {@return whether the job is unfinished and an attempt that has ended may have had its effect}
    */
-  boolean ambiguous();
+  boolean isAmbiguous();
 
   /** {@return whether the provider has definitively rejected the job's last request} */
-  boolean rejected();
+  boolean isRejected();
 
   /** {@return when the job was enqueued} */
   Instant enqueuedAt();

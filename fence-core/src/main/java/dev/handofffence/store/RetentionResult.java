@@ -22,5 +22,5 @@ public interface RetentionResult {
   long removedWorkers();
 
   /** {@return false if the purge stopped early and should be called again} */
-  boolean complete();
+  boolean isComplete();
 }

@@ -6,6 +6,7 @@ import static dev.handofffence.fixture.OperatorCommands.jobFilter;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.Evidence;
 import dev.handofffence.FenceException;
@@ -236,7 +237,7 @@ final class ProblemFixture implements AutoCloseable {
     scoped.enqueueAndCommit(charge.request("order-1", "a note"));
     scoped.cancel(charge, "order-1");
     WorkStore.of(database.retention())
-        .eraseWork(SCOPE, charge.name(), "order-1", "olga", "request");
+        .eraseWork(SCOPE, charge.name(), "order-1", AuditInfo.reason("request").actor("olga"));
     return thrownBy(() -> scoped.find(charge, "order-1").orElseThrow().payload());
   }
 
@@ -291,7 +292,7 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   Problem cancelWithStaleRevision() {
-    return refused(operator().cancel(jobFilter(SCOPE, enqueue()).withRevision(99), TICKET));
+    return refused(operator().cancel(jobFilter(SCOPE, enqueue()).revision(99), TICKET));
   }
 
   Problem cancelLockedJob() throws SQLException {

@@ -72,15 +72,15 @@ class EncryptedDumpTest {
     String fingerprints = sql("SELECT encode(fingerprint, 'hex') FROM durable.work");
     assertThat(markersIn(dump())).isEqualTo(MARKERS);
 
-    assertThat(store.encrypt(keys.original(), "olga", "test")).isPositive();
+    assertThat(store.encrypt(keys.original(), AuditInfo.reason("test").actor("olga"))).isPositive();
     assertThat(markersIn(dump())).isEmpty();
     assertThat(dump()).doesNotContain(fingerprints.lines().toList());
 
     writeMarkers(queue, "after");
     assertThat(markersIn(dump())).isEmpty();
-    assertThat(store.encrypt(keys.original(), "olga", "test")).isZero();
+    assertThat(store.encrypt(keys.original(), AuditInfo.reason("test").actor("olga"))).isZero();
 
-    store.encrypt(keys.rotated(), "olga", "test");
+    store.encrypt(keys.rotated(), AuditInfo.reason("test").actor("olga"));
     assertThat(markersIn(dump())).isEmpty();
     assertThat(readAll(WorkOperator.of(database).encryption(keys.withoutOldKey())))
         .contains(MARKERS.stream().filter(marker -> !marker.contains("unmatched")).toList())
@@ -110,13 +110,13 @@ class EncryptedDumpTest {
             .register(executor());
     seen.clear();
     worker.runOnce(100, Duration.ofMinutes(5));
-    queue.complete(CHARGE, phase + "-pending", Evidence.applied("hush-webhook-result"));
-    queue.complete(CHARGE, phase + "-foreign", Evidence.applied("hush-unmatched-result"));
+    queue.reportOutcome(CHARGE, phase + "-pending", Evidence.applied("hush-webhook-result"));
+    queue.reportOutcome(CHARGE, phase + "-foreign", Evidence.applied("hush-unmatched-result"));
     UUID providerKey = queue.find(CHARGE, phase + "-succeeds").orElseThrow().providerKey();
-    queue.complete(
+    queue.reportOutcome(
         CHARGE, providerKey, phase + "-second", Evidence.applied("hush-conflict-result"));
     operator.resolve(
-        WorkFilter.byKey(phase + "-resolved").withLabel("customer", "hush-label"),
+        WorkFilter.byKey(phase + "-resolved").label("customer", "hush-label"),
         Evidence.applied("hush-operator-result"),
         AuditInfo.reason("looked up"));
     sql("UPDATE durable.dispatch SET reconcile_at = now() WHERE reconcile_at IS NOT NULL");
@@ -201,7 +201,7 @@ class EncryptedDumpTest {
 
   @Test
   void serverLog_containsNoMarker() throws IOException {
-    WorkStore.of(database).deploy().encrypt(keys.original(), "olga", "test");
+    WorkStore.of(database).deploy().encrypt(keys.original(), AuditInfo.reason("test").actor("olga"));
     sql("ALTER DATABASE postgres SET log_statement = 'all'");
 
     writeMarkers(WorkQueue.builder(database).encryption(keys.original()).build(), "after");

@@ -64,7 +64,7 @@ class EncryptionTest {
 
   @Test
   void requestRepeatedAfterARotation_isADuplicateWithTheSameProviderKey() throws Exception {
-    owner.encrypt(keys.original(), "olga", "test");
+    owner.encrypt(keys.original(), AuditInfo.reason("test").actor("olga"));
     UUID id = queue(keys.original()).enqueueAndCommit(ORDER).workId();
     run(queue(keys.rotated()));
 
@@ -80,7 +80,7 @@ class EncryptionTest {
 
   @Test
   void oldKey_isNotNeeded_onceEncryptFindsNothing() throws Exception {
-    owner.encrypt(keys.original(), "olga", "test");
+    owner.encrypt(keys.original(), AuditInfo.reason("test").actor("olga"));
     for (String scope : List.of("a", "b")) {
       queue(keys.original())
           .scope(scope)
@@ -88,10 +88,10 @@ class EncryptionTest {
               IntStream.range(0, 120).mapToObj(n -> CHARGE.request("o" + n, "p" + n)).toList());
     }
 
-    assertThatThrownBy(() -> owner.encrypt(keys.withoutOldKey(), "olga", "test"))
+    assertThatThrownBy(() -> owner.encrypt(keys.withoutOldKey(), AuditInfo.reason("test").actor("olga")))
         .hasMessageContaining("DUR435");
-    assertThat(owner.encrypt(keys.rotated(), "olga", "test")).isEqualTo(240);
-    assertThat(owner.encrypt(keys.rotated(), "olga", "test")).isZero();
+    assertThat(owner.encrypt(keys.rotated(), AuditInfo.reason("test").actor("olga"))).isEqualTo(240);
+    assertThat(owner.encrypt(keys.rotated(), AuditInfo.reason("test").actor("olga"))).isZero();
     assertThat(queue(keys.withoutOldKey()).scope("b").find(CHARGE, "o119").orElseThrow().payload())
         .isEqualTo("p119");
   }
@@ -103,13 +103,13 @@ class EncryptionTest {
         var sql = tx.createStatement()) {
       tx.setAutoCommit(false);
       sql.execute("SELECT FROM durable.work FOR NO KEY UPDATE");
-      assertThat(owner.encrypt(keys.original(), "olga", "test")).isEqualTo(2);
+      assertThat(owner.encrypt(keys.original(), AuditInfo.reason("test").actor("olga"))).isEqualTo(2);
       assertThat(queue(keys.original()).enqueueAndCommit(ORDER).isDuplicate()).isTrue();
       tx.rollback();
     }
 
-    assertThat(owner.encrypt(keys.original(), "olga", "test")).isEqualTo(2);
-    assertThat(owner.encrypt(keys.original(), "olga", "test")).isZero();
+    assertThat(owner.encrypt(keys.original(), AuditInfo.reason("test").actor("olga"))).isEqualTo(2);
+    assertThat(owner.encrypt(keys.original(), AuditInfo.reason("test").actor("olga"))).isZero();
   }
 
   @Test
@@ -120,7 +120,7 @@ class EncryptionTest {
     assertThat(store.queue().find(CHARGE, "order-1").orElseThrow().payload())
         .isEqualTo("card 4242");
 
-    owner.encrypt(keys.original(), "olga", "test");
+    owner.encrypt(keys.original(), AuditInfo.reason("test").actor("olga"));
 
     assertThat(queue.enqueueAndCommit(ORDER).isDuplicate()).isTrue();
     assertThatThrownBy(() -> queue.enqueueAndCommit(CHARGE.request("order-1", "another card")))
@@ -136,7 +136,7 @@ class EncryptionTest {
     WorkQueue withoutKeys = store.queue();
     withoutKeys.enqueueAndCommit(ORDER);
     UUID unkeyed = takeProviderKey();
-    owner.encrypt(keys.original(), "olga", "test");
+    owner.encrypt(keys.original(), AuditInfo.reason("test").actor("olga"));
     queue(keys.rotated()).enqueueAndCommit(ORDER);
     UUID keyed = takeProviderKey();
 
@@ -164,7 +164,7 @@ class EncryptionTest {
     try (Connection tx = store.runtime().getConnection()) {
       tx.setAutoCommit(false);
       store.queue().in(tx).enqueue(ORDER);
-      var encrypting = Background.start(() -> owner.encrypt(keys.original(), "olga", "test"));
+      var encrypting = Background.start(() -> owner.encrypt(keys.original(), AuditInfo.reason("test").actor("olga")));
       Waits.untilWaiting(store.database, 1);
       tx.commit();
 
@@ -174,13 +174,13 @@ class EncryptionTest {
 
   @Test
   void restoreThatTurnsEncryptionOff_stopsEnqueueing_untilItIsOnAgain() {
-    owner.encrypt(keys.original(), "olga", "test");
+    owner.encrypt(keys.original(), AuditInfo.reason("test").actor("olga"));
     WorkQueue queue = queue(keys.original());
     store.database.execute("UPDATE durable.store SET digest_key_id = '', fully_encrypted = false");
 
     assertThatThrownBy(() -> queue.enqueueAndCommit(ORDER)).hasMessageContaining("DUR436");
 
-    owner.encrypt(keys.original(), "olga", "test");
+    owner.encrypt(keys.original(), AuditInfo.reason("test").actor("olga"));
     assertThat(queue.enqueueAndCommit(ORDER).isDuplicate()).isFalse();
   }
 
@@ -193,7 +193,7 @@ class EncryptionTest {
           case "no old key" -> queue(keys.withoutOldKey());
           default -> queue(TinkEncryption.of(keys.oldKey, new Keys().digestKey));
         };
-    owner.encrypt(keys.original(), "olga", "test");
+    owner.encrypt(keys.original(), AuditInfo.reason("test").actor("olga"));
     UUID id = queue(keys.original()).enqueueAndCommit(ORDER).workId();
     store.change("dispatch", id, "decode_failure_count = 9");
     run(faulty);
@@ -218,27 +218,27 @@ class EncryptionTest {
     run(
         withoutKeys,
         work -> {
-          owner.encrypt(keys.original(), "olga", "test");
+          owner.encrypt(keys.original(), AuditInfo.reason("test").actor("olga"));
           assertThatThrownBy(() -> withoutKeys.enqueueAndCommit(ORDER))
               .hasMessageContaining("DUR435");
           return WorkExit.succeeded("receipt");
         });
 
-    assertThat(owner.encrypt(keys.original(), "olga", "test")).isOne();
+    assertThat(owner.encrypt(keys.original(), AuditInfo.reason("test").actor("olga"))).isOne();
     assertThat(queue(keys.original()).find(CHARGE, "order-1").orElseThrow().result())
         .contains("receipt");
   }
 
   @Test
   void resultWithoutKeys_isRefused_andARepeatedCommandIsRecognized() {
-    owner.encrypt(keys.original(), "olga", "test");
+    owner.encrypt(keys.original(), AuditInfo.reason("test").actor("olga"));
     WorkQueue queue = queue(keys.original());
     queue.enqueueAndCommit(ORDER);
     run(queue, work -> WorkExit.pending("op-1", Duration.ofDays(1)));
     WorkFilter job = WorkFilter.byKey("order-1");
     AuditInfo audit = AuditInfo.reason("looked up").commandId("ticket-1");
 
-    assertThatThrownBy(() -> store.queue().complete(CHARGE, "op-1", Evidence.applied("receipt")))
+    assertThatThrownBy(() -> store.queue().reportOutcome(CHARGE, "op-1", Evidence.applied("receipt")))
         .hasMessageContaining("DUR435");
     assertThatThrownBy(() -> store.operator().resolve(job, Evidence.applied("receipt"), audit))
         .hasMessageContaining("DUR435");
@@ -253,7 +253,7 @@ class EncryptionTest {
   @ParameterizedTest
   @ValueSource(strings = {"receipt", "another receipt"})
   void resultsOfTwoAttempts_areComparedAcrossARotation(String lateResult) throws Exception {
-    owner.encrypt(keys.original(), "olga", "test");
+    owner.encrypt(keys.original(), AuditInfo.reason("test").actor("olga"));
     UUID id = queue(keys.original()).enqueueAndCommit(ORDER).workId();
     WorkQueue rotated = queue(keys.rotated());
     run(
@@ -283,7 +283,7 @@ class EncryptionTest {
         .runOnce(1, TIMEOUT);
     assertThat(queue.find(contract, "k").orElseThrow().result().orElseThrow()).isEqualTo(bytes);
 
-    owner.encrypt(keys.original(), "olga", "test");
+    owner.encrypt(keys.original(), AuditInfo.reason("test").actor("olga"));
 
     assertThat(queue.find(contract, "k").orElseThrow().payload()).isEqualTo(bytes);
   }
@@ -347,7 +347,7 @@ class EncryptionTest {
         .hasNoCause();
     assertThatThrownBy(() -> TinkEncryption.parse(System.getenv("UNSET_DATA_KEYS"), ""))
         .hasMessageContainingAll("DUR100", "dataKeys", "null");
-    assertThatThrownBy(() -> WorkStore.of(store.runtime()).encrypt(keys.original(), "olga", "test"))
+    assertThatThrownBy(() -> WorkStore.of(store.runtime()).encrypt(keys.original(), AuditInfo.reason("test").actor("olga")))
         .hasMessageContaining("owner");
     assertThat(store.queue().enqueueAndCommit(ORDER).isDuplicate()).isFalse();
   }

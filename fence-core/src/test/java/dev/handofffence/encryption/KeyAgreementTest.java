@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.Encryption;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.TinkEncryption;
@@ -105,7 +106,7 @@ class KeyAgreementTest {
   }
 
   private void encrypt(Encryption encryption) {
-    owner.encrypt(encryption, "olga", "test");
+    owner.encrypt(encryption, AuditInfo.reason("test").actor("olga"));
   }
 
   private WorkQueue queue(Encryption encryption) {

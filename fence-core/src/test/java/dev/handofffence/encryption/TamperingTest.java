@@ -78,11 +78,11 @@ class TamperingTest {
   void resultThatArrivesBeforeItsReference_isReadable_alsoAfterARotation() throws Exception {
     encrypt();
     queue.enqueueAndCommit(CHARGE.request("order-1", ""));
-    queue.complete(CHARGE, "op-1", Evidence.applied("early"));
+    queue.reportOutcome(CHARGE, "op-1", Evidence.applied("early"));
     run(CHARGE, WorkExit.pending("op-1", DAY));
     assertThat(queue.find(CHARGE, "order-1").orElseThrow().result()).contains("early");
 
-    store.workStore().encrypt(keys.rotated(), "olga", "test");
+    store.workStore().encrypt(keys.rotated(), AuditInfo.reason("test").actor("olga"));
 
     WorkQueue rotated = WorkQueue.builder(store.runtime()).encryption(keys.withoutOldKey()).build();
     assertThat(rotated.find(CHARGE, "order-1").orElseThrow().result()).contains("early");
@@ -156,7 +156,7 @@ class TamperingTest {
         var sql = lock.createStatement()) {
       lock.setAutoCommit(false);
       sql.execute("SELECT FROM durable.label FOR NO KEY UPDATE");
-      store.workStore().encrypt(keys.original(), "olga", "test");
+      store.workStore().encrypt(keys.original(), AuditInfo.reason("test").actor("olga"));
       lock.rollback();
     }
     UUID recent = enqueueLabeled("other", "order-2", labels);
@@ -168,11 +168,11 @@ class TamperingTest {
     assertFound(labels, old, recent);
     assertThat(store.database.queryValue("SELECT string_agg(l::text, ' ') FROM durable.label l"))
         .doesNotContain("alice", "616c696365");
-    assertThatThrownBy(() -> store.operator().list(WorkFilter.all().withLabelValue("alice"), 9))
+    assertThatThrownBy(() -> store.operator().list(WorkFilter.all().labelValue("alice"), 9))
         .hasMessageContaining("DUR435");
     assertThat(
             operator
-                .cancel(WorkFilter.all().withLabel("payer", "alice"), AuditInfo.reason("test"))
+                .cancel(WorkFilter.all().label("payer", "alice"), AuditInfo.reason("test"))
                 .changed())
         .isEqualTo(2);
   }
@@ -180,8 +180,8 @@ class TamperingTest {
   private void assertFound(Map<String, String> labels, UUID... jobs) {
     for (WorkFilter filter :
         List.of(
-            WorkFilter.all().withLabelValue("alice"),
-            WorkFilter.all().withLabel("customer", "alice"))) {
+            WorkFilter.all().labelValue("alice"),
+            WorkFilter.all().label("customer", "alice"))) {
       assertThat(operator.list(filter, 9)).map(WorkView::workId).containsExactlyInAnyOrder(jobs);
     }
     for (UUID job : jobs) {
@@ -203,8 +203,8 @@ class TamperingTest {
     run(CHARGE, source.equals("attempt") ? WorkExit.succeeded(result) : WorkExit.pending(key, DAY));
     switch (source) {
       case "webhook" ->
-          queue.complete(CHARGE, view(id).providerKey(), key, Evidence.applied(result));
-      case "reference" -> queue.complete(CHARGE, key, Evidence.applied(result));
+          queue.reportOutcome(CHARGE, view(id).providerKey(), key, Evidence.applied(result));
+      case "reference" -> queue.reportOutcome(CHARGE, key, Evidence.applied(result));
       case "operator" ->
           operator.resolve(
               WorkFilter.byKey(key), Evidence.applied(result), AuditInfo.reason("test"));
@@ -222,8 +222,8 @@ class TamperingTest {
   }
 
   private void encrypt() {
-    store.workStore().encrypt(keys.original(), "olga", "test");
-    assertThat(store.workStore().encrypt(keys.original(), "olga", "test")).isZero();
+    store.workStore().encrypt(keys.original(), AuditInfo.reason("test").actor("olga"));
+    assertThat(store.workStore().encrypt(keys.original(), AuditInfo.reason("test").actor("olga"))).isZero();
   }
 
   private WorkView view(UUID id) {

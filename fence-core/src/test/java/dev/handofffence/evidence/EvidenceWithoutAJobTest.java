@@ -100,7 +100,7 @@ class EvidenceWithoutAJobTest {
     SettlementLine line = SettlementLine.rejected("op_unknown", "returned");
 
     SettlementResult result =
-        shop.reconcileLine(hasKey ? line.withProviderKey(UUID.randomUUID()) : line);
+        shop.reconcileLine(hasKey ? line.providerKey(UUID.randomUUID()) : line);
 
     assertThat(result.agrees()).isFalse();
     assertThat(result.withoutJob())

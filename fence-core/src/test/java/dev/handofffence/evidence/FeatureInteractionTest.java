@@ -203,7 +203,7 @@ class FeatureInteractionTest {
     respond.run();
 
     assertThat(payment.operator.failovers().confirmNoDataLoss(1, Payment.AUDIT).changed()).isZero();
-    assertThat(payment.details().work().ambiguous()).isTrue();
+    assertThat(payment.details().work().isAmbiguous()).isTrue();
   }
 
   @ParameterizedTest
@@ -218,7 +218,7 @@ class FeatureInteractionTest {
 
     assertThat(payment.details().permits()).isEmpty();
     assertThat(state).isEqualTo("canceled");
-    assertThat(payment.details().effect()).isEqualTo(Effect.NO);
+    assertThat(payment.details().work().effect()).isEqualTo(Effect.NO);
   }
 
   @Test
@@ -262,7 +262,7 @@ class FeatureInteractionTest {
 
       assertThatThrownBy(
               () ->
-                  queue.complete(
+                  queue.reportOutcome(
                       payment.contract, payment.providerKey(), "pi_2", Evidence.applied("again")))
           .rootCause()
           .hasFieldOrPropertyWithValue("SQLState", "40001");
@@ -281,7 +281,7 @@ class FeatureInteractionTest {
     }
     respond.run();
     if (!recovered) {
-      assertThat(payment.details().effect()).isEqualTo(Effect.YES);
+      assertThat(payment.details().work().effect()).isEqualTo(Effect.YES);
       payment.loseLease();
     }
 

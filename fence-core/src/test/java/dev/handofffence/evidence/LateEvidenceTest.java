@@ -106,12 +106,12 @@ class LateEvidenceTest {
     payment.resolve(Evidence.rejected("not_found"));
     respond.run();
     payment.complete(rejected ? "pi_1" : "other", Evidence.rejected("declined"));
-    assertThat(payment.details().effect()).isEqualTo(effect);
+    assertThat(payment.details().work().effect()).isEqualTo(effect);
 
     assertThat(payment.retry().changed()).isOne();
     payment.runDue();
     assertThat(payment.sends).hasValue(sends);
-    assertThat(payment.details().work().ambiguous()).isEqualTo(!rejected);
+    assertThat(payment.details().work().isAmbiguous()).isEqualTo(!rejected);
   }
 
   /**
@@ -125,7 +125,7 @@ class LateEvidenceTest {
     payment.loseLease();
     payment.attempt(key -> WorkExit.ambiguous("timeout"));
     respond.run();
-    assertThat(payment.details().effect()).isEqualTo(Effect.UNKNOWN);
+    assertThat(payment.details().work().effect()).isEqualTo(Effect.UNKNOWN);
 
     payment.attempt(key -> WorkExit.rejected("declined"));
     assertThat(payment.state()).isEqualTo(WorkState.FAILED);

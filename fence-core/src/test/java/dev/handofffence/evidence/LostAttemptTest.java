@@ -213,7 +213,7 @@ class LostAttemptTest {
   private void assertSuspendedWithoutACallback() {
     assertThat(shop.bank.charges(ORDER)).isOne();
     assertThat(shop.view(ORDER).state()).isEqualTo(SUSPENDED);
-    assertThat(shop.details(ORDER).effect()).isEqualTo(Effect.UNKNOWN);
+    assertThat(shop.details(ORDER).work().effect()).isEqualTo(Effect.UNKNOWN);
     assertThat(shop.callbacks(ORDER)).isEmpty();
   }
 }

@@ -128,14 +128,14 @@ class OutcomeOrderTest {
     try (Connection tx = RUNTIME.getConnection()) {
       tx.setAutoCommit(false);
       WorkQueue queue = payment.queue.in(tx);
-      queue.complete(
+      queue.reportOutcome(
           payment.contract, payment.providerKey(), "pi_1", Evidence.applied("rolled back"));
       tx.rollback();
-      queue.complete(payment.contract, payment.providerKey(), "pi_1", providerOutcome);
+      queue.reportOutcome(payment.contract, payment.providerKey(), "pi_1", providerOutcome);
       tx.commit();
-      assertThat(queue.complete(payment.contract, payment.providerKey(), "pi_1", providerOutcome))
+      assertThat(queue.reportOutcome(payment.contract, payment.providerKey(), "pi_1", providerOutcome))
           .isEqualTo(OutcomeStatus.DUPLICATE);
-      queue.complete(payment.contract, payment.providerKey(), "pi_0", Evidence.rejected("stale"));
+      queue.reportOutcome(payment.contract, payment.providerKey(), "pi_0", Evidence.rejected("stale"));
       tx.commit();
     }
   }

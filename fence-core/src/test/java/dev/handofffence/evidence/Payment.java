@@ -160,7 +160,7 @@ final class Payment {
 
   /** Reports an outcome, as the application's webhook handler would. */
   OutcomeStatus complete(String reference, Evidence<String> evidence) {
-    return queue.complete(contract, providerKey(), reference, evidence);
+    return queue.reportOutcome(contract, providerKey(), reference, evidence);
   }
 
   UUID providerKey() {

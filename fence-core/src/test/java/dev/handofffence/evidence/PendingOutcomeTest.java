@@ -132,7 +132,7 @@ class PendingOutcomeTest {
       payment
           .queue
           .in(tx)
-          .complete(
+          .reportOutcome(
               payment.contract,
               payment.providerKey(),
               "pi_1",
@@ -172,7 +172,7 @@ class PendingOutcomeTest {
     assertThatThrownBy(() -> WorkExit.pending("pi_1", Duration.ZERO))
         .hasMessageContaining("timeout");
     assertThat(
-            payment.queue.complete(
+            payment.queue.reportOutcome(
                 payment.contract, UUID.randomUUID(), "pi_1", Evidence.applied("paid")))
         .isEqualTo(OutcomeStatus.NOT_FOUND);
     assertThat(payment.state()).isEqualTo(WorkState.READY);
@@ -193,7 +193,7 @@ class PendingOutcomeTest {
     job.complete("op_1", Evidence.applied("ch_1"));
     assertDetails(job, WorkStatus.SUCCEEDED, Effect.YES, "Confirmed");
     job.complete("op_1", Evidence.rejected("returned"));
-    assertThat(job.details().effect()).isEqualTo(Effect.UNKNOWN);
+    assertThat(job.details().work().effect()).isEqualTo(Effect.UNKNOWN);
   }
 
   @Test
@@ -203,14 +203,14 @@ class PendingOutcomeTest {
     job.resolve(Evidence.rejected("declined"));
     assertDetails(job, WorkStatus.FAILED, Effect.NO, "Rejected");
     job.complete("op_1", Evidence.applied("ch_1"));
-    assertThat(job.details().effect()).isEqualTo(Effect.YES);
+    assertThat(job.details().work().effect()).isEqualTo(Effect.YES);
   }
 
   private static void assertDetails(
       Payment job, WorkStatus status, Effect effect, String explanation) {
     WorkDetails details = job.details();
     assertThat(details.work().status()).isEqualTo(status);
-    assertThat(details.effect()).isEqualTo(effect);
+    assertThat(details.work().effect()).isEqualTo(effect);
     assertThat(Explanation.of(details.work(), Optional.empty()).text()).contains(explanation);
   }
 }

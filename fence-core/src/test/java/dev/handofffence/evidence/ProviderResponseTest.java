@@ -32,9 +32,9 @@ class ProviderResponseTest {
     payment.attempt(key -> WorkExit.rejected("card_declined"));
     assertThat(payment.state()).isEqualTo(WorkState.FAILED);
     assertThat(payment.work().code()).contains("card_declined");
-    assertThat(payment.details().work().rejected()).isTrue();
+    assertThat(payment.details().work().isRejected()).isTrue();
 
-    WorkFilter all = WorkFilter.all().withScope(payment.work().scope());
+    WorkFilter all = WorkFilter.all().scope(payment.work().scope());
     assertThat(payment.operator.retry(all, Payment.AUDIT).refused())
         .containsOnlyKeys(Problem.NOT_REQUESTED);
     assertThat(payment.operator.retry(all.includingRejected(), Payment.AUDIT).changed()).isOne();

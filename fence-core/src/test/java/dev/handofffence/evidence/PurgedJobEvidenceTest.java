@@ -7,6 +7,7 @@ import static dev.handofffence.evidence.Bank.Reply.TIME_OUT;
 import static dev.handofffence.evidence.Shop.ORDER;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
 import dev.handofffence.OutcomeStatus;
@@ -188,7 +189,7 @@ class PurgedJobEvidenceTest {
     shop.attempt(ORDER);
     purge();
 
-    shop.store.workStore().eraseWork(Store.SCOPE, Shop.CONTRACT, ORDER, "anna", "requested");
+    shop.store.workStore().eraseWork(Store.SCOPE, Shop.CONTRACT, ORDER, AuditInfo.reason("requested").actor("anna"));
 
     assertThat(shop.webhook(shop.bank.first(ORDER), Shop.Match.BY_REFERENCE))
         .isEqualTo(OutcomeStatus.NOT_FOUND);

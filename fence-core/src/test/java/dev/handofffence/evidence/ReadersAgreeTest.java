@@ -27,17 +27,17 @@ class ReadersAgreeTest {
   void jobThatCannotHaveRunBeforeAFailover_hasNoEffectForReadersAndCommands() {
     shop.enqueue(ORDER, request -> request.delay(Duration.ofDays(30)).orderingKey("account"));
     failOver();
-    String rows = shop.store.snapshotOf(shop.work(ORDER).id());
+    String rows = shop.store.snapshotOf(shop.work(ORDER).workId());
 
     assertEveryReaderSays(NO);
     assertThat(shop.store.operator().listInOrder(Store.SCOPE, "account", 1))
         .extracting(WorkView::effect)
         .containsExactly(NO);
     assertThat(shop.status(ORDER, "effect")).as("SQL cannot know yet").isEqualTo("UNKNOWN");
-    assertThat(shop.store.snapshotOf(shop.work(ORDER).id())).isEqualTo(rows);
+    assertThat(shop.store.snapshotOf(shop.work(ORDER).workId())).isEqualTo(rows);
 
     assertThat(shop.resolve(shop.byId(ORDER), Evidence.notApplied()).refused()).isNotEmpty();
-    assertThat(shop.cancelAsOperator(WorkFilter.all().withEffect(UNKNOWN)).changed()).isZero();
+    assertThat(shop.cancelAsOperator(WorkFilter.all().effect(UNKNOWN)).changed()).isZero();
     assertThat(shop.cancel(ORDER).effect()).isEqualTo(NO);
   }
 
@@ -102,11 +102,11 @@ class ReadersAgreeTest {
   private void assertEveryReaderSays(Effect effect) {
     WorkState state = shop.state(ORDER);
     assertThat(shop.effect(ORDER)).as("find").isEqualTo(effect);
-    assertThat(shop.details(ORDER).effect()).as("details").isEqualTo(effect);
+    assertThat(shop.details(ORDER).work().effect()).as("details").isEqualTo(effect);
     assertThat(shop.view(ORDER).effect()).as("list").isEqualTo(effect);
-    assertThat(shop.view(ORDER).ambiguous()).isEqualTo(effect == UNKNOWN && !state.isTerminal());
+    assertThat(shop.view(ORDER).isAmbiguous()).isEqualTo(effect == UNKNOWN && !state.isTerminal());
     for (Effect wanted : Effect.values()) {
-      assertThat(shop.list(WorkFilter.all().withEffect(wanted)))
+      assertThat(shop.list(WorkFilter.all().effect(wanted)))
           .as("jobs with the effect %s", wanted)
           .hasSize(wanted == effect ? 1 : 0);
     }

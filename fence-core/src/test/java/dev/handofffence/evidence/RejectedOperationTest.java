@@ -2,6 +2,7 @@ package dev.handofffence.evidence;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
 import dev.handofffence.OutcomeStatus;
@@ -45,13 +46,13 @@ class RejectedOperationTest {
       payment.operator.acknowledge(payment.conflicts().get(0), Payment.AUDIT);
     }
     payment.runDue();
-    assertThat(payment.details().effect()).isEqualTo(effect);
+    assertThat(payment.details().work().effect()).isEqualTo(effect);
     String scope = payment.work().scope();
-    store.workStore().eraseWork(scope, payment.contract.name(), "order", "olga", "request");
+    store.workStore().eraseWork(scope, payment.contract.name(), "order", AuditInfo.reason("request").actor("olga"));
 
     assertThat(ledger).containsExactly("pi_2");
     assertThat(payment.work().isPurged()).isTrue();
-    assertThat(payment.details().effect()).isEqualTo(effect);
+    assertThat(payment.details().work().effect()).isEqualTo(effect);
   }
 
   @Test
@@ -99,7 +100,7 @@ class RejectedOperationTest {
     store
         .queue()
         .scope(payment.work().scope())
-        .complete(payment.contract, payment.providerKey(), "pi_1", DECLINED);
+        .reportOutcome(payment.contract, payment.providerKey(), "pi_1", DECLINED);
 
     assertThat(payment.state()).isEqualTo(state);
   }
@@ -118,7 +119,7 @@ class RejectedOperationTest {
     }
 
     assertThat(payment.complete("pi_1", DECLINED)).isEqualTo(OutcomeStatus.COMPLETED);
-    assertThat(payment.details().effect()).isEqualTo(Effect.NO);
+    assertThat(payment.details().work().effect()).isEqualTo(Effect.NO);
   }
 
   @ParameterizedTest
@@ -173,7 +174,7 @@ class RejectedOperationTest {
     payment.timeOut();
 
     assertThat(payment.state()).isEqualTo(WorkState.FAILED);
-    assertThat(payment.details().effect()).isEqualTo(Effect.NO);
+    assertThat(payment.details().work().effect()).isEqualTo(Effect.NO);
   }
 
   /**
@@ -208,7 +209,7 @@ class RejectedOperationTest {
           payment.attempt(key -> charge("pi_2", WorkExit.succeeded("pi_2")));
         });
     payment.complete("pi_1", DECLINED);
-    Effect effect = payment.details().effect();
+    Effect effect = payment.details().work().effect();
     // The provider has forgotten the provider key by the time the operator repeats the retry.
     store.change(
         "outcome",
@@ -250,7 +251,7 @@ class RejectedOperationTest {
     payment.attempt(key -> WorkExit.succeeded("pi_1"));
     payment.complete("pi_1", Evidence.rejected("reversed"));
 
-    assertThat(payment.details().effect()).isEqualTo(Effect.UNKNOWN);
+    assertThat(payment.details().work().effect()).isEqualTo(Effect.UNKNOWN);
     assertThat(payment.details().reference()).contains("pi_1");
   }
 
@@ -292,7 +293,7 @@ class RejectedOperationTest {
   }
 
   private static void assertSuspended(Payment payment) {
-    assertThat(payment.details().effect()).isEqualTo(Effect.UNKNOWN);
+    assertThat(payment.details().work().effect()).isEqualTo(Effect.UNKNOWN);
     assertThat(payment.state()).isEqualTo(WorkState.SUSPENDED);
   }
 }

@@ -165,7 +165,7 @@ class ReportedEffectTest {
     assertThat(shop.view(ORDER).code()).contains(code);
     assertThat(shop.status(ORDER, "code")).isEqualTo(code);
     assertThat(shop.counts()).extracting(WorkCount::code).containsExactly(Optional.of(code));
-    assertThat(shop.list(WorkFilter.all().withCode(code))).hasSize(1);
+    assertThat(shop.list(WorkFilter.all().code(code))).hasSize(1);
   }
 
   @ParameterizedTest
@@ -258,10 +258,10 @@ class ReportedEffectTest {
   private void assertEffectEverywhere(Effect effect) {
     assertThat(shop.work(ORDER).effect()).isEqualTo(effect);
     assertThat(shop.view(ORDER).effect()).isEqualTo(effect);
-    assertThat(shop.details(ORDER).effect()).isEqualTo(effect);
+    assertThat(shop.details(ORDER).work().effect()).isEqualTo(effect);
     assertThat(shop.status(ORDER, "effect")).isEqualTo(effect.name());
     for (Effect each : Effect.values()) {
-      assertThat(shop.list(WorkFilter.all().withEffect(each)))
+      assertThat(shop.list(WorkFilter.all().effect(each)))
           .as("%s", each)
           .hasSize(each == effect ? 1 : 0);
     }

@@ -285,8 +285,8 @@ class SettlementTest {
     shop.attempt("order", isJobListed ? Reply.PAY_THEN_TIME_OUT : Reply.ACCEPT);
     Operation own = bank.first("order");
     UUID otherKey = UUID.randomUUID();
-    SettlementLine applied = SettlementLine.applied(own.reference).withProviderKey(otherKey);
-    SettlementLine reversed = SettlementLine.rejected(own.reference, "x").withProviderKey(otherKey);
+    SettlementLine applied = SettlementLine.applied(own.reference).providerKey(otherKey);
+    SettlementLine reversed = SettlementLine.rejected(own.reference, "x").providerKey(otherKey);
 
     SettlementResult result =
         isJobListed
@@ -310,12 +310,12 @@ class SettlementTest {
     Settlement refunds = Settlement.of("refund", Instant.EPOCH, END);
     SettlementLine line = SettlementLine.applied("payment-9");
     if (differsIn.equals("contract")) {
-      settlements.reconcile(ALWAYS, Stream.of(line), AUDIT);
+      settlements.applyReport(ALWAYS, Stream.of(line), AUDIT);
     } else {
-      settlements.reconcile(refunds, Stream.of(line.withProviderKey(UUID.randomUUID())), AUDIT);
+      settlements.applyReport(refunds, Stream.of(line.providerKey(UUID.randomUUID())), AUDIT);
     }
 
-    settlements.reconcile(refunds, Stream.of(line.withProviderKey(key)), AUDIT);
+    settlements.applyReport(refunds, Stream.of(line.providerKey(key)), AUDIT);
 
     assertThat(settlements.foreignOperations()).hasSize(1);
   }
@@ -336,33 +336,33 @@ class SettlementTest {
     SettlementAdmin dryRun = operator.dryRun().settlements();
     SettlementLine line = SettlementLine.applied("op_1");
 
-    assertThat(dryRun.reconcile(ALWAYS, Stream.of(), AUDIT).missing())
+    assertThat(dryRun.applyReport(ALWAYS, Stream.of(), AUDIT).missing())
         .extracting(Job::scope)
         .containsExactlyInAnyOrder("a", "b", "c");
-    assertThat(dryRun.reconcile(ALWAYS.inScope("b"), Stream.of(line), AUDIT).agrees()).isTrue();
+    assertThat(dryRun.applyReport(ALWAYS.inScope("b"), Stream.of(line), AUDIT).agrees()).isTrue();
     assertThat(
             dryRun
-                .reconcile(Settlement.of("refund", Instant.EPOCH, time), Stream.of(), AUDIT)
+                .applyReport(Settlement.of("refund", Instant.EPOCH, time), Stream.of(), AUDIT)
                 .missing())
         .isEmpty();
-    assertThat(dryRun.reconcile(Settlement.of("refund", time, END), Stream.of(), AUDIT).missing())
+    assertThat(dryRun.applyReport(Settlement.of("refund", time, END), Stream.of(), AUDIT).missing())
         .hasSize(3);
     assertThat(
             dryRun
-                .reconcile(Settlement.of("refund", time.plusMillis(1), END), Stream.of(), AUDIT)
+                .applyReport(Settlement.of("refund", time.plusMillis(1), END), Stream.of(), AUDIT)
                 .missing())
         .isEmpty();
 
     String before = rows();
     assertThatThrownBy(
             () ->
-                settlements.reconcile(
+                settlements.applyReport(
                     ALWAYS, Stream.of(SettlementLine.applied("other"), line), AUDIT))
         .hasMessageContainingAll("DUR132", "number 2");
-    assertThatThrownBy(() -> settlements.reconcile(ALWAYS.inScope("d"), Stream.of(line), AUDIT))
+    assertThatThrownBy(() -> settlements.applyReport(ALWAYS.inScope("d"), Stream.of(line), AUDIT))
         .hasMessageContaining("DUR113");
     assertThatThrownBy(
-            () -> settlements.reconcile(Settlement.of("refnud", time, END), Stream.of(line), AUDIT))
+            () -> settlements.applyReport(Settlement.of("refnud", time, END), Stream.of(line), AUDIT))
         .hasMessageContainingAll("DUR100", "refnud");
     assertThatThrownBy(() -> Settlement.of("refund", time, time)).hasMessageContaining("DUR100");
     assertThat(rows()).isEqualTo(before);
@@ -380,7 +380,7 @@ class SettlementTest {
                         ? report("order")[0]
                         : SettlementLine.applied(n < 1_500 ? "op_" + n : ""));
 
-    assertThatThrownBy(() -> settlements.reconcile(ALWAYS, lines, AUDIT))
+    assertThatThrownBy(() -> settlements.applyReport(ALWAYS, lines, AUDIT))
         .hasMessageContaining("DUR100");
 
     assertThat(rows()).isEqualTo(before);
@@ -405,7 +405,7 @@ class SettlementTest {
         operation.status == Bank.Status.PAID
             ? SettlementLine.applied(operation.reference)
             : SettlementLine.rejected(operation.reference, "card_declined");
-    return line.withProviderKey(operation.providerKey);
+    return line.providerKey(operation.providerKey);
   }
 
   private String rows() {

@@ -233,8 +233,8 @@ final class Shop implements AutoCloseable {
   OutcomeStatus webhook(Operation operation, Match match, Bank.Status status) {
     tick();
     return match == Match.BY_PROVIDER_KEY
-        ? queue.complete(deployed, operation.providerKey, operation.reference, evidence(status))
-        : queue.complete(deployed, operation.reference, evidence(status));
+        ? queue.reportOutcome(deployed, operation.providerKey, operation.reference, evidence(status))
+        : queue.reportOutcome(deployed, operation.reference, evidence(status));
   }
 
   /** Reports the current status of an operation, which must be paid or declined. */
@@ -246,7 +246,7 @@ final class Shop implements AutoCloseable {
     switch (channel) {
       case WEBHOOK -> webhook(operation);
       case WEBHOOK_WITHOUT_KEY -> webhook(operation, Match.BY_REFERENCE);
-      case SETTLEMENT -> reconcileLine(line.withProviderKey(operation.providerKey));
+      case SETTLEMENT -> reconcileLine(line.providerKey(operation.providerKey));
       case SETTLEMENT_WITHOUT_KEY -> reconcileLine(line);
     }
   }
@@ -254,7 +254,7 @@ final class Shop implements AutoCloseable {
   /** Returns what a person or a reconciler reports after looking at an operation. */
   static Evidence<String> evidence(Operation operation) {
     Evidence<String> evidence = evidence(operation.status);
-    return evidence.isUnknown() ? evidence : evidence.withReference(operation.reference);
+    return evidence.isUnknown() ? evidence : evidence.reference(operation.reference);
   }
 
   private static Evidence<String> evidence(Bank.Status status) {
@@ -307,11 +307,11 @@ final class Shop implements AutoCloseable {
   // Operators
 
   WorkFilter byId(String order) {
-    return WorkFilter.byId(work(order).id());
+    return WorkFilter.byId(work(order).workId());
   }
 
   static WorkFilter byContract() {
-    return WorkFilter.all().withContract(CONTRACT);
+    return WorkFilter.all().contract(CONTRACT);
   }
 
   /** Returns filters that name or match a finished job, but give no consent to anything. */
@@ -320,11 +320,11 @@ final class Shop implements AutoCloseable {
     List<WorkFilter> filters = new ArrayList<>();
     filters.add(WorkFilter.all());
     filters.add(byContract().includingScheduled());
-    work.code().ifPresent(code -> filters.add(byContract().withCode(code)));
+    work.code().ifPresent(code -> filters.add(byContract().code(code)));
     filters.add(WorkFilter.byState(work.state()));
-    filters.add(WorkFilter.all().withStatus(view(order).status()));
+    filters.add(WorkFilter.all().status(view(order).status()));
     filters.add(WorkFilter.byKey(work.key()));
-    filters.add(WorkFilter.byId(work.id()));
+    filters.add(WorkFilter.byId(work.workId()));
     return filters;
   }
 
@@ -365,7 +365,7 @@ final class Shop implements AutoCloseable {
     tick();
     return (dryRun ? operator.dryRun() : operator)
         .settlements()
-        .reconcile(
+        .applyReport(
             Settlement.of(CONTRACT, Instant.EPOCH, Instant.parse("9999-01-01T00:00:00Z")),
             Stream.of(lines),
             AUDIT);
@@ -375,7 +375,7 @@ final class Shop implements AutoCloseable {
   SettlementResult reconcileLine(SettlementLine line) {
     tick();
     Settlement report = Settlement.of(CONTRACT, Instant.EPOCH, Instant.ofEpochSecond(1));
-    return operator.settlements().reconcile(report, Stream.of(line), AUDIT);
+    return operator.settlements().applyReport(report, Stream.of(line), AUDIT);
   }
 
   /** Lets six weeks pass, and purges the jobs that finished before then. Their keys remain. */

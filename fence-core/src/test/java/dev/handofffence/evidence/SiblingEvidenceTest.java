@@ -249,7 +249,7 @@ class SiblingEvidenceTest {
   private void assertEffectEverywhere(Effect effect) {
     assertThat(shop.effect(ORDER)).as("Work").isEqualTo(effect);
     assertThat(shop.status(ORDER, "effect").toUpperCase(Locale.ROOT)).isEqualTo(effect.name());
-    assertThat(shop.details(ORDER).effect()).as("details").isEqualTo(effect);
-    assertThat(shop.list(WorkFilter.all().withEffect(effect))).as("filter").hasSize(1);
+    assertThat(shop.details(ORDER).work().effect()).as("details").isEqualTo(effect);
+    assertThat(shop.list(WorkFilter.all().effect(effect))).as("filter").hasSize(1);
   }
 }

@@ -56,7 +56,7 @@ class StoredCancellationTest {
     }
     shop.fail("other");
 
-    CommandResult result = shop.retry(Shop.byContract().withCode("provider_503"));
+    CommandResult result = shop.retry(Shop.byContract().code("provider_503"));
     shop.runLater();
 
     assertThat(shop.bank.charges(ORDER)).isZero();
@@ -202,10 +202,10 @@ class StoredCancellationTest {
       assertThat(shop.bank.charges(order)).isZero();
       assertThat(shop.view(order).state()).isEqualTo(CANCELED);
       assertThat(shop.view(order).code()).contains("scope_disabled");
-      assertThat(shop.details(order).effect()).isEqualTo(Effect.NO);
+      assertThat(shop.details(order).work().effect()).isEqualTo(Effect.NO);
     }
     assertThat(shop.bank.requests("charged")).isOne();
     assertThat(shop.view("charged").state()).isEqualTo(SUSPENDED);
-    assertThat(shop.details("charged").effect()).isEqualTo(Effect.UNKNOWN);
+    assertThat(shop.details("charged").work().effect()).isEqualTo(Effect.UNKNOWN);
   }
 }

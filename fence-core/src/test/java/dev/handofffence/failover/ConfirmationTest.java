@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.Effect;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
@@ -86,10 +87,10 @@ class ConfirmationTest {
     awaitStates("canceled after", CANCELED, CANCELED, CANCELED, CANCELED);
 
     assertThat(merchant.lookups).hasValue(0);
-    assertThat(merchant.operator.list(WorkFilter.all().withEffect(Effect.UNKNOWN), 10)).isEmpty();
+    assertThat(merchant.operator.list(WorkFilter.all().effect(Effect.UNKNOWN), 10)).isEmpty();
     assertThat(latest().workers()).map(FailoverView.WorkerAnswer::name).containsExactly("alive");
-    assertThat(latest().sendsIntact()).isTrue();
-    assertThat(latest().lossless()).isEqualTo(declared);
+    assertThat(latest().hasIntactSends()).isTrue();
+    assertThat(latest().isLossless()).isEqualTo(declared);
     assertThat(latest().acknowledgedAt().isPresent()).isEqualTo(declared);
   }
 
@@ -106,7 +107,7 @@ class ConfirmationTest {
     endTheWait();
 
     awaitStates("order", SUCCEEDED, SUCCEEDED, SUSPENDED, SUSPENDED);
-    assertThat(latest().sendsIntact()).isFalse();
+    assertThat(latest().hasIntactSends()).isFalse();
     assertThat(latest().acknowledgedAt()).isEmpty();
     assertThat(String.join(" ", latest().evidence()))
         .contains("1 of 2", "No answer: late", "not proof");
@@ -114,9 +115,9 @@ class ConfirmationTest {
     late.restore();
     awaitStates("order", SUCCEEDED, SUCCEEDED, SUCCEEDED, SUCCEEDED);
     assertThat(merchant.charges("order")).containsOnly(1);
-    assertThat(latest().sendsIntact()).isTrue();
+    assertThat(latest().hasIntactSends()).isTrue();
     WorkView manual =
-        merchant.operator.list(WorkFilter.all().withContract("MANUAL_RESOLUTION"), 1).get(0);
+        merchant.operator.list(WorkFilter.all().contract("MANUAL_RESOLUTION"), 1).get(0);
     assertThat(merchant.operator.details(manual).history())
         .map(entry -> entry.event())
         .containsSubsequence("failover", "sends_intact", "claimed");
@@ -151,7 +152,7 @@ class ConfirmationTest {
         .hasMessageStartingWith("DUR165");
     assertThatThrownBy(() -> failovers.confirmNoDataLoss(1, AUDIT))
         .hasMessageStartingWith("DUR165");
-    assertThat(latest().sendsIntact()).isFalse();
+    assertThat(latest().hasIntactSends()).isFalse();
   }
 
   @Test
@@ -163,7 +164,7 @@ class ConfirmationTest {
     database.execute("DELETE FROM durable.worker_commit WHERE display_name = 'unknown'");
     promote();
     known.restore();
-    await().atMost(Merchant.TIMEOUT).until(() -> latest().lossless());
+    await().atMost(Merchant.TIMEOUT).until(() -> latest().isLossless());
     known.close();
     enqueueManual();
 
@@ -203,7 +204,7 @@ class ConfirmationTest {
 
     awaitStates("order", SUCCEEDED, SUCCEEDED, SUCCEEDED, SUCCEEDED);
     assertThat(merchant.lookups).hasValue(0);
-    assertThat(latest().lossless()).isTrue();
+    assertThat(latest().isLossless()).isTrue();
     assertThat(latest().acknowledgedAt()).isPresent();
   }
 
@@ -228,7 +229,7 @@ class ConfirmationTest {
     notifier.runOnce(1, Merchant.TIMEOUT);
     assertThat(effects).isEmpty();
     worker.restore();
-    await().atMost(Merchant.TIMEOUT).until(() -> latest().sendsIntact());
+    await().atMost(Merchant.TIMEOUT).until(() -> latest().hasIntactSends());
     notifier.runOnce(1, Merchant.TIMEOUT);
 
     assertThat(effects).containsExactly(Effect.NO);
@@ -245,7 +246,7 @@ class ConfirmationTest {
     endTheWait();
 
     awaitManual(SUSPENDED);
-    assertThat(latest().sendsIntact()).isFalse();
+    assertThat(latest().hasIntactSends()).isFalse();
   }
 
   @ParameterizedTest
@@ -264,7 +265,7 @@ class ConfirmationTest {
 
     awaitAnswers(isCopy ? new Answer[] {CONFIRMS} : new Answer[] {NONE, CONFIRMS});
     awaitManual(SUSPENDED);
-    assertThat(latest().sendsIntact()).isFalse();
+    assertThat(latest().hasIntactSends()).isFalse();
   }
 
   @Test
@@ -285,7 +286,7 @@ class ConfirmationTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void lostHandoffOfADeadWorker_staysAmbiguous(boolean declared) {
-    merchant.store.declareSynchronousReplication(declared, "olga", "test");
+    merchant.store.declareSynchronousReplication(declared, AuditInfo.reason("test").actor("olga"));
     Link worker = start("worker");
     CompletableFuture<Void> charged = new CompletableFuture<>();
     CompletableFuture<Void> response = new CompletableFuture<>();
@@ -301,7 +302,7 @@ class ConfirmationTest {
       database.executeWithoutTriggers("DELETE FROM durable.handoff");
       promote();
       worker.restore();
-      await().atMost(Merchant.TIMEOUT).until(() -> latest().sendsIntact());
+      await().atMost(Merchant.TIMEOUT).until(() -> latest().hasIntactSends());
       worker.cut();
       start("successor");
       database.execute("UPDATE durable.dispatch SET lease_expires_at = now()");

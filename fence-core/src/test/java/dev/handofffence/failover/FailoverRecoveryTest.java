@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.Effect;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
@@ -58,7 +59,7 @@ class FailoverRecoveryTest {
 
     assertThat(operator.list(WorkFilter.byId(work.providerKey()), 10))
         .extracting(WorkView::workId, WorkView::providerKey)
-        .containsExactly(tuple(work.id(), work.providerKey()));
+        .containsExactly(tuple(work.workId(), work.providerKey()));
   }
 
   /**
@@ -139,7 +140,7 @@ class FailoverRecoveryTest {
                 Consequence.ENDED, 4L));
     assertThat(preview.jobs()).hasSize(12);
     assertThat(preview.counts()).containsEntry("MANUAL_RESOLUTION queued", 2L);
-    assertThat(operator.failovers().list().get(0).lossless()).isFalse();
+    assertThat(operator.failovers().list().get(0).isLossless()).isFalse();
   }
 
   @Test
@@ -266,7 +267,7 @@ class FailoverRecoveryTest {
 
     // The idempotency window of the keyed job ends before the job is due.
     assertThat(merchant.states("order")).containsExactly(READY, SUSPENDED, SUSPENDED, SUSPENDED);
-    WorkView keyed = operator.list(WorkFilter.all().withContract("PROVIDER_KEYED"), 1).get(0);
+    WorkView keyed = operator.list(WorkFilter.all().contract("PROVIDER_KEYED"), 1).get(0);
     assertThat(keyed.repeatUntil().orElseThrow()).isBefore(keyed.notBefore().orElseThrow());
 
     assertThat(operator.failovers().confirmNoDataLoss(1, AUDIT).changed()).isEqualTo(4);
@@ -291,7 +292,7 @@ class FailoverRecoveryTest {
     merchant.run();
 
     assertThat(operator.failovers().confirmNoDataLoss(1, AUDIT).changed()).isEqualTo(2);
-    assertThat(operator.list(WorkFilter.all(), 10)).filteredOn(WorkView::ambiguous).hasSize(6);
+    assertThat(operator.list(WorkFilter.all(), 10)).filteredOn(WorkView::isAmbiguous).hasSize(6);
   }
 
   @Test
@@ -348,7 +349,7 @@ class FailoverRecoveryTest {
     merchant.store.declareSynchronousReplication(true, "olga", "test");
     assertThat(merchant.findings())
         .contains("does not expose its WAL timeline", "synchronous_standby_names is empty");
-    merchant.store.detectSnapshots(true, "olga", "test");
+    merchant.store.detectSnapshots(true, AuditInfo.reason("test").actor("olga"));
     merchant.enqueue("order");
     assertThat(operator.failovers().list()).isEmpty();
 

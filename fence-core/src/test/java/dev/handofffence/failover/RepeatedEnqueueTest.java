@@ -138,7 +138,7 @@ class RepeatedEnqueueTest {
 
     assertThat(operator.failovers().list()).hasSize(1);
     merchant.review();
-    assertThat(keyedJob("order-0").ambiguous()).isTrue();
+    assertThat(keyedJob("order-0").isAmbiguous()).isTrue();
   }
 
   @Test
@@ -176,7 +176,7 @@ class RepeatedEnqueueTest {
     merchant.run();
     denyAndCancel();
     assertThat(operator.dryRun().failovers().confirmNoDataLoss(1, AUDIT).changed()).isEqualTo(8);
-    assertThat(operator.failovers().list().get(0).lossless()).isFalse();
+    assertThat(operator.failovers().list().get(0).isLossless()).isFalse();
     assertThat(operator.failovers().confirmNoDataLoss(1, AUDIT).changed()).isEqualTo(8);
     merchant.run();
 
@@ -227,7 +227,7 @@ class RepeatedEnqueueTest {
     merchant.run();
     assertThat(keyedJob("declined").state()).isEqualTo(SUCCEEDED);
 
-    merchant.queue.complete(
+    merchant.queue.reportOutcome(
         Merchant.contract(PROVIDER_KEYED),
         keyedJob("declined").providerKey(),
         "lost-operation",
@@ -254,8 +254,8 @@ class RepeatedEnqueueTest {
     enqueueKeyed("after", Duration.ZERO);
     merchant.review();
 
-    assertThat(keyedJob("during").ambiguous()).isTrue();
-    assertThat(keyedJob("after").ambiguous()).isFalse();
+    assertThat(keyedJob("during").isAmbiguous()).isTrue();
+    assertThat(keyedJob("after").isAmbiguous()).isFalse();
   }
 
   @ParameterizedTest
@@ -274,8 +274,8 @@ class RepeatedEnqueueTest {
     enqueueKeyed("long", Duration.ofMinutes(11));
     merchant.review();
 
-    assertThat(keyedJob("short").ambiguous()).isTrue();
-    assertThat(keyedJob("long").ambiguous()).isTrue();
+    assertThat(keyedJob("short").isAmbiguous()).isTrue();
+    assertThat(keyedJob("long").isAmbiguous()).isTrue();
     Instant repeatUntil = keyedJob("short").repeatUntil().orElseThrow();
     assertThat(keyedJob("long").repeatUntil()).contains(repeatUntil);
     assertThat(Duration.between(keyedJob("short").enqueuedAt(), repeatUntil))
@@ -359,12 +359,12 @@ class RepeatedEnqueueTest {
   }
 
   private WorkView keyedJob(String order) {
-    return operator.list(WorkFilter.byKey(order).withContract(PROVIDER_KEYED.name()), 1).get(0);
+    return operator.list(WorkFilter.byKey(order).contract(PROVIDER_KEYED.name()), 1).get(0);
   }
 
   private List<Effect> effects(String order) {
     return operator.list(WorkFilter.byKey(order), 10).stream()
-        .map(job -> operator.details(job).effect())
+        .map(job -> operator.details(job).work().effect())
         .toList();
   }
 }

@@ -76,7 +76,7 @@ abstract class ReplicatedStore {
     for (ProviderSafety safety : ProviderSafety.values()) {
       assertThat(merchant.totalCharges(safety)).isEqualTo(perSafety + 1);
     }
-    assertThat(latest().sendsIntact()).isTrue();
+    assertThat(latest().hasIntactSends()).isTrue();
     assertFailover(Kind.PROMOTION, false);
   }
 
@@ -127,7 +127,7 @@ abstract class ReplicatedStore {
 
   void assertFailover(Kind kind, boolean lossless) {
     assertThat(merchant.operator.failovers().list())
-        .extracting(FailoverView::kind, FailoverView::lossless)
+        .extracting(FailoverView::kind, FailoverView::isLossless)
         .containsExactly(tuple(kind, lossless));
   }
 

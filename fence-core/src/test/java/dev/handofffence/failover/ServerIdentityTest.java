@@ -2,6 +2,7 @@ package dev.handofffence.failover;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
@@ -44,7 +45,7 @@ class ServerIdentityTest {
   @ParameterizedTest
   @ValueSource(strings = {"pg_current_wal_lsn", "pg_control_system"})
   void valueThatIsHiddenAndExposedAgain_isNoFailover(String function) {
-    WorkStore.of(store.database.owner()).detectSnapshots(true, "test", "test");
+    WorkStore.of(store.database.owner()).detectSnapshots(true, AuditInfo.reason("test").actor("test"));
     store.database.execute(
         "UPDATE durable.server_start SET server_started_at = '2000-01-01'"); // a clean restart
 

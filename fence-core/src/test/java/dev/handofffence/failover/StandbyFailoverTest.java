@@ -6,6 +6,7 @@ import static dev.handofffence.WorkState.SUSPENDED;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.Problem;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.operator.FailoverView.Kind;
@@ -195,7 +196,7 @@ class StandbyFailoverTest extends ReplicatedStore {
 
   @Test
   void snapshotDetection_findsASnapshotButNotACleanRestart() throws IOException {
-    merchant.store.detectSnapshots(true, "olga", "test");
+    merchant.store.detectSnapshots(true, AuditInfo.reason("test").actor("olga"));
     merchant.enqueue("ran");
     cutReplication();
     primary.stop();

@@ -64,7 +64,7 @@ class CircuitBreakerTest {
     assertThat(probes).containsExactly(1, 0, 1, 0, 0, 1, 0, 0, 1, 0, 0, 1);
     assertThat(flow.ready(contract).stream().mapToInt(WorkView::attempt).sum()).isEqualTo(2);
     flow.advance(Duration.ofMinutes(15));
-    flow.operator.retry(WorkFilter.all().withContract(contract.name()), AUDIT);
+    flow.operator.retry(WorkFilter.all().contract(contract.name()), AUDIT);
     assertThat(flow.run(contract, OK)).hasSize(10);
   }
 
@@ -148,7 +148,7 @@ class CircuitBreakerTest {
     for (int i = 0; i < 4; i++) {
       flow.advance(Duration.ofMinutes(15));
       worker.runOnce(100, TIMEOUT);
-      flow.operator.retry(WorkFilter.all().withContract(contract.name()).withKey("bad"), AUDIT);
+      flow.operator.retry(WorkFilter.all().contract(contract.name()).key("bad"), AUDIT);
     }
 
     assertThat(paid).hasSize(3);
@@ -183,7 +183,7 @@ class CircuitBreakerTest {
   }
 
   private void retryAll(WorkContract<?, ?> contract) {
-    flow.operator.retry(WorkFilter.all().withContract(contract.name()), AUDIT);
+    flow.operator.retry(WorkFilter.all().contract(contract.name()), AUDIT);
   }
 
   @Test

@@ -91,7 +91,7 @@ final class FlowFixture implements AutoCloseable {
   }
 
   List<WorkView> ready(WorkContract<?, ?> contract) {
-    return operator.list(WorkFilter.byState(WorkState.READY).withContract(contract.name()), 1_000);
+    return operator.list(WorkFilter.byState(WorkState.READY).contract(contract.name()), 1_000);
   }
 
   /** Returns why flow control is delaying the contract's first ready job. */

@@ -192,7 +192,7 @@ class LimitTest {
     flow.operator.flow().overrideLimit(vip, higher, AUDIT);
     assertThat(flow.run(contract, OK)).containsExactly("a", "a");
     assertThat(flow.provider("mail"))
-        .filteredOn(ProviderView::overridden)
+        .filteredOn(ProviderView::isOverridden)
         .extracting(ProviderView::limit)
         .containsExactly(higher);
 

@@ -167,7 +167,7 @@ class ProviderPrefetchTest {
   private Worker start(Provider declared, Function<Call, WorkExit<String>> provider) {
     WorkContract<String, String> contract = FlowFixture.contract().provider(declared);
     flow.enqueue(contract, JOBS, "a");
-    return flow.worker(contract, work -> provider.apply(record(work.id().toString())))
+    return flow.worker(contract, work -> provider.apply(record(work.workId().toString())))
         .concurrency(1)
         .start();
   }

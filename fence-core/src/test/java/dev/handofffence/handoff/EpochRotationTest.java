@@ -3,6 +3,7 @@ package dev.handofffence.handoff;
 import static dev.handofffence.fixture.ApplicationSchema.record;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
@@ -108,7 +109,7 @@ class EpochRotationTest extends HandoffFixture {
   }
 
   private UUID rotate() {
-    return WorkStore.of(database.owner()).rotateEpoch("deployer", "restored");
+    return WorkStore.of(database.owner()).rotateEpoch(AuditInfo.reason("restored").actor("deployer"));
   }
 
   private UUID epoch() {

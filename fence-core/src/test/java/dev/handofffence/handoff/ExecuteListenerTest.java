@@ -67,7 +67,7 @@ class ExecuteListenerTest extends HandoffFixture {
             callback -> assertThat(callback).contains("app.ledger"),
             finalChecks -> assertThat(finalChecks).contains("RELEASE SAVEPOINT durable_op"));
     assertThat(backends).containsOnly(caller.backend());
-    assertThat(binds).contains(work.id());
+    assertThat(binds).contains(work.workId());
     assertThat(data).containsOnly("t-1");
     assertThat(application.isRecorded("seen")).isTrue();
   }
@@ -123,7 +123,7 @@ class ExecuteListenerTest extends HandoffFixture {
   @MethodSource("interferingListeners")
   void interferingListener_doesNotChangeTheResult(ExecuteListener listener) throws Exception {
     for (boolean approve : List.of(false, true)) {
-      String operation = work.id() + " " + approve;
+      String operation = work.workId() + " " + approve;
       var result =
           execute(
               withListener(listener),

@@ -177,7 +177,7 @@ class NoLeakTest extends HandoffFixture {
     assertThat(message)
         .doesNotContain(
             work.scopeId(),
-            work.id().toString(),
+            work.workId().toString(),
             work.read(Row.PERMIT, "lease_owner"),
             database.epoch().toString(),
             database.storeId().toString(),

@@ -49,7 +49,7 @@ class RestrictedRoleTest extends HandoffFixture {
         caller.connection(),
         (tx, token) -> {
           assertThat(caller.queryValue("SELECT string_agg(work_id::text, ' ') FROM durable.work"))
-              .isEqualTo(work.id().toString());
+              .isEqualTo(work.workId().toString());
           assertThat(changeDispatchOf(work)).isEqualTo(1);
           assertThat(changeDispatchOf(otherJob)).isZero();
           return true;

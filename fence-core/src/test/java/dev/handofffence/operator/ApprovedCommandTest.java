@@ -38,7 +38,7 @@ class ApprovedCommandTest {
     billing.exitWith(contract, WorkExit.retryBeforeEffect("http_503"));
     billing.queue().enqueueAndCommit(contract.request("renewal", "x").delay(ofDays(30)));
 
-    CommandResult result = store.operator().retry(billing.all().withState(WorkState.READY), AUDIT);
+    CommandResult result = store.operator().retry(billing.all().state(WorkState.READY), AUDIT);
     billing.charge(contract);
 
     assertThat(billing.charges()).isOne();
@@ -65,7 +65,7 @@ class ApprovedCommandTest {
             () -> store.operator().resolve(billing.all(), Evidence.applied("ch_11"), AUDIT))
         .hasMessageContaining("DUR132");
 
-    assertThat(store.operator().list(billing.all().withState(WorkState.SUSPENDED), 9)).hasSize(2);
+    assertThat(store.operator().list(billing.all().state(WorkState.SUSPENDED), 9)).hasSize(2);
   }
 
   @Test
@@ -79,7 +79,7 @@ class ApprovedCommandTest {
     assertThatThrownBy(() -> store.operator().cancel(key, AUDIT)).hasMessageContaining("DUR132");
 
     assertThat(
-            store.operator().resolve(key.withScope(billing.scope), Evidence.applied("ch_1"), AUDIT))
+            store.operator().resolve(key.scope(billing.scope), Evidence.applied("ch_1"), AUDIT))
         .hasToString("1 changed");
   }
 
@@ -122,8 +122,8 @@ class ApprovedCommandTest {
         operator.dryRun().resolve(billing.all(), Evidence.notApplied(), AUDIT).preview();
     assertThat(preview.counts())
         .isEqualTo(Map.of(contract.name() + " needs_attention manual_resolution", 2L));
-    operator.resolve(billing.all().withKey("changed"), Evidence.notApplied(), AUDIT);
-    operator.retry(billing.all().withKey("changed"), AUDIT);
+    operator.resolve(billing.all().key("changed"), Evidence.notApplied(), AUDIT);
+    operator.retry(billing.all().key("changed"), AUDIT);
     enqueue("new");
     billing.chargeAndLoseResponse(contract);
 
@@ -143,7 +143,7 @@ class ApprovedCommandTest {
     WorkFilter none = WorkFilter.exactly(List.of());
 
     assertThat(store.operator().cancel(none, AUDIT)).hasToString("0 changed");
-    assertThatThrownBy(() -> none.withScope(billing.scope)).hasMessageContaining("DUR100");
+    assertThatThrownBy(() -> none.scope(billing.scope)).hasMessageContaining("DUR100");
     assertThatThrownBy(() -> store.operator().list(none, 1)).hasMessageContaining("DUR100");
   }
 

@@ -106,7 +106,7 @@ class AuditTrailTest {
         "WorkOperator.reschedule",
         "runAt=" + LATER,
         audit -> operator.reschedule(job, LATER, audit));
-    WorkFilter byLabel = WorkFilter.all().withContract("charge").withLabel("customer", "hush");
+    WorkFilter byLabel = WorkFilter.all().contract("charge").label("customer", "hush");
     verify(
         "WorkOperator.cancel",
         "filter.contract=charge filter.label=customer",
@@ -121,9 +121,9 @@ class AuditTrailTest {
     verify(
         "WorkOperator.resolve",
         "finding=applied reference=ch_1 withResult=true",
-        audit -> operator.resolve(paid, Evidence.applied("hush").withReference("ch_1"), audit));
+        audit -> operator.resolve(paid, Evidence.applied("hush").reference("ch_1"), audit));
     UUID providerKey = operator.list(paid, 1).get(0).providerKey();
-    store.queue().complete(CHARGE, providerKey, "ch_2", Evidence.applied("again"));
+    store.queue().reportOutcome(CHARGE, providerKey, "ch_2", Evidence.applied("again"));
     verify(
         "WorkOperator.acknowledge",
         "conflict=duplicate_effect",
@@ -151,14 +151,14 @@ class AuditTrailTest {
     verify(
         "WorkOperator.retryCalls",
         "filter.contract=mail",
-        audit -> operator.retryCalls(WorkFilter.all().withContract("mail"), audit));
+        audit -> operator.retryCalls(WorkFilter.all().contract("mail"), audit));
 
     SettlementAdmin settlements = operator.settlements();
     Settlement report = Settlement.of("charge", Instant.EPOCH, Instant.EPOCH.plusSeconds(1));
     verify(
-        "SettlementAdmin.reconcile",
+        "SettlementAdmin.applyReport",
         "contracts=charge from=1970",
-        audit -> settlements.reconcile(report, Stream.of(SettlementLine.applied("ch_9")), audit));
+        audit -> settlements.applyReport(report, Stream.of(SettlementLine.applied("ch_9")), audit));
     verify(
         "SettlementAdmin.acknowledge",
         "ch_9",
@@ -215,24 +215,24 @@ class AuditTrailTest {
     verify(
         "WorkStore.eraseScope",
         "erase_scope",
-        audit -> owner.eraseScope("acme", "cfo", audit.reason()));
+        audit -> owner.eraseScope("acme", audit));
     verify(
         "WorkStore.eraseWork",
         "erase_work",
-        audit -> owner.eraseWork("default", "charge", "order-1", "cfo", audit.reason()));
+        audit -> owner.eraseWork("default", "charge", "order-1", audit));
     verify(
         "WorkStore.detectSnapshots",
         "detectSnapshots=false",
-        audit -> owner.detectSnapshots(false, "cfo", audit.reason()));
+        audit -> owner.detectSnapshots(false, audit));
     verify(
         "WorkStore.declareSynchronousReplication",
         "synchronous=false",
-        audit -> owner.declareSynchronousReplication(false, "cfo", audit.reason()));
+        audit -> owner.declareSynchronousReplication(false, audit));
 
     verify(
         "WorkStore.rotateEpoch",
         "epoch_activated",
-        audit -> owner.rotateEpoch("cfo", audit.reason()));
+        audit -> owner.rotateEpoch(audit));
 
     FailoverAdmin failovers = operator.failovers();
     store.database.execute("UPDATE durable.server SET timeline = 0; SELECT durable.check_server()");
@@ -251,7 +251,7 @@ class AuditTrailTest {
     verify(
         "WorkStore.encrypt",
         "keyId=",
-        audit -> owner.encrypt(new Keys().original(), "cfo", audit.reason()));
+        audit -> owner.encrypt(new Keys().original(), audit));
 
     RetentionPolicy policy = RetentionPolicy.of(Duration.ofDays(30), Duration.ofDays(400));
     WorkStore.of(store.database.retention()).purge(policy, TIMEOUT);

@@ -28,7 +28,7 @@ class BusinessIdentityTest {
   private static final WorkContract<String, String> CHARGE =
       WorkContract.of("charge", String.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
   private static final String ALICE = "alice@example.com";
-  private static final WorkFilter OF_ALICE = WorkFilter.all().withLabel("customer", ALICE);
+  private static final WorkFilter OF_ALICE = WorkFilter.all().label("customer", ALICE);
 
   @AutoClose private final Store store = new Store();
   private final WorkQueue queue = store.queue();
@@ -84,14 +84,14 @@ class BusinessIdentityTest {
     queue.scope("other").enqueueAndCommit(charge("abroad"));
 
     assertThat(keys(OF_ALICE)).containsExactly("abroad", "own");
-    assertThat(keys(OF_ALICE.withScope("other"))).containsExactly("abroad");
-    assertThat(keys(OF_ALICE.withLabel("payer", ALICE))).containsExactly("own");
-    assertThat(keys(OF_ALICE.withKey("gift"))).isEmpty();
-    assertThat(keys(OF_ALICE.withKeyPrefix("ow"))).containsExactly("own");
-    assertThat(keys(OF_ALICE.withState(WorkState.FAILED))).isEmpty();
-    assertThat(keys(WorkFilter.all().withLabelValue(ALICE)))
+    assertThat(keys(OF_ALICE.scope("other"))).containsExactly("abroad");
+    assertThat(keys(OF_ALICE.label("payer", ALICE))).containsExactly("own");
+    assertThat(keys(OF_ALICE.key("gift"))).isEmpty();
+    assertThat(keys(OF_ALICE.keyPrefix("ow"))).containsExactly("own");
+    assertThat(keys(OF_ALICE.state(WorkState.FAILED))).isEmpty();
+    assertThat(keys(WorkFilter.all().labelValue(ALICE)))
         .containsExactly("abroad", "gift", "own");
-    assertThat(keys(WorkFilter.all().withLabelValue("alice"))).isEmpty();
+    assertThat(keys(WorkFilter.all().labelValue("alice"))).isEmpty();
   }
 
   @Test
@@ -104,7 +104,7 @@ class BusinessIdentityTest {
     }
 
     assertThat(keys(OF_ALICE)).containsExactly("old");
-    assertThat(keys(OF_ALICE.withState(WorkState.READY))).containsExactly("old");
+    assertThat(keys(OF_ALICE.state(WorkState.READY))).containsExactly("old");
   }
 
   @Test
@@ -123,8 +123,8 @@ class BusinessIdentityTest {
     run("paid", WorkExit.succeeded("ok", "ch_1"));
     run("declined", WorkExit.rejected("card", "ch_2"));
     run("pending", WorkExit.pending("ch_3", Duration.ofDays(1)));
-    queue.complete(CHARGE, "ch_3", Evidence.applied("ok"));
-    queue.complete(
+    queue.reportOutcome(CHARGE, "ch_3", Evidence.applied("ok"));
+    queue.reportOutcome(
         CHARGE,
         queue.find(CHARGE, "paid").orElseThrow().providerKey(),
         "ch_4",
@@ -132,11 +132,11 @@ class BusinessIdentityTest {
 
     assertThat(
             Stream.of("ch_1", "ch_2", "ch_3", "ch_4", "ch_5")
-                .map(each -> keys(WorkFilter.all().withReference(each))))
+                .map(each -> keys(WorkFilter.all().reference(each))))
         .containsExactly(
             List.of("paid"), List.of("declined"), List.of("pending"), List.of("paid"), List.of());
-    assertThat(keys(WorkFilter.byKey("paid").withReference("ch_2"))).isEmpty();
-    assertThat(keys(OF_ALICE.withReference("ch_4"))).containsExactly("paid");
+    assertThat(keys(WorkFilter.byKey("paid").reference("ch_2"))).isEmpty();
+    assertThat(keys(OF_ALICE.reference("ch_4"))).containsExactly("paid");
   }
 
   @Test
@@ -144,7 +144,7 @@ class BusinessIdentityTest {
     run("order", WorkExit.succeeded("ok"));
     WorkView job = operator.list(OF_ALICE, 1).get(0);
 
-    store.workStore().eraseWork(job.scope(), CHARGE.name(), "order", "olga", "request");
+    store.workStore().eraseWork(job.scope(), CHARGE.name(), "order", AuditInfo.reason("request").actor("olga"));
 
     assertThat(keys(OF_ALICE)).isEmpty();
     assertThat(operator.descriptions(operator.list(WorkFilter.byKey("order"), 1))).isEmpty();
@@ -167,9 +167,9 @@ class BusinessIdentityTest {
             () -> full.description(""),
             () -> full.description(ALICE + "\0"),
             () -> full.description(ALICE.repeat(30)),
-            () -> WorkFilter.exactly(List.of()).withLabel("customer", ALICE),
-            () -> WorkFilter.exactly(List.of()).withLabelValue(ALICE),
-            () -> WorkFilter.exactly(List.of()).withReference(ALICE))) {
+            () -> WorkFilter.exactly(List.of()).label("customer", ALICE),
+            () -> WorkFilter.exactly(List.of()).labelValue(ALICE),
+            () -> WorkFilter.exactly(List.of()).reference(ALICE))) {
       assertThatThrownBy(call::run).hasMessageStartingWith("DUR100").hasMessageNotContaining(ALICE);
     }
   }

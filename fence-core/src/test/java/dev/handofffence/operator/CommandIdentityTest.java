@@ -146,7 +146,7 @@ class CommandIdentityTest {
   @Test
   void staleRevision_isRefused() {
     UUID work = fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
-    WorkFilter stale = jobFilter(scope, work).withRevision(fixture.revision(scope, work));
+    WorkFilter stale = jobFilter(scope, work).revision(fixture.revision(scope, work));
     assertChangedOne(fixture.resolve(scope, work, Evidence.notApplied()));
     String before = fixture.store.snapshotOf(work);
 

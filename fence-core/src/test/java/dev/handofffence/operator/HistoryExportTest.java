@@ -35,15 +35,15 @@ class HistoryExportTest {
   @Test
   void export_hasTheEventsOfJobsCommandsAndTheStore() {
     run("paid", WorkExit.pending("ch_1", Duration.ofDays(1)));
-    queue.complete(CHARGE, "ch_1", Evidence.applied("ok"));
+    queue.reportOutcome(CHARGE, "ch_1", Evidence.applied("ok"));
     run("lost", WorkExit.ambiguous("timeout"));
     operator.resolve(WorkFilter.byKey("lost"), Evidence.applied("ok"), AUDIT);
     run("erased", WorkExit.succeeded("ok"));
-    store.workStore().eraseWork("default", "charge", "erased", "olga", "request");
+    store.workStore().eraseWork("default", "charge", "erased", AuditInfo.reason("request").actor("olga"));
     operator.flow().pause(FlowTarget.ofContract("charge"), AUDIT);
     operator
         .settlements()
-        .reconcile(
+        .applyReport(
             Settlement.of("charge", Instant.EPOCH, Instant.EPOCH.plusSeconds(1)),
             Stream.of(SettlementLine.applied("ch_9")),
             AUDIT);

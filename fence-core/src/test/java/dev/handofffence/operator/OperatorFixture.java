@@ -138,7 +138,7 @@ public class OperatorFixture implements AutoCloseable {
   private <P> void attempt(String scope, UUID work, Class<P> payloadType, WorkExit<String> exit) {
     WorkView job = operator().list(jobFilter(scope, work), 1).get(0);
     WorkContract<P, String> contract =
-        WorkContract.of(job.contractName(), payloadType, String.class, job.providerSafety())
+        WorkContract.of(job.contract(), payloadType, String.class, job.providerSafety())
             .version(job.contractVersion());
     String shiftOthers =
         "UPDATE durable.dispatch SET due_at = due_at + interval '%d hours' WHERE work_id <> '%s'";

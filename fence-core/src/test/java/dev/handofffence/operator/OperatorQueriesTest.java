@@ -44,7 +44,7 @@ class OperatorQueriesTest {
       fixture.jobAt(Stage.CANCELED, scope, ProviderSafety.PROVIDER_KEYED);
     }
     fixture.ready(Store.newScope(), ProviderSafety.PROVIDER_KEYED);
-    WorkFilter ready = scopeFilter().withState(WorkState.READY);
+    WorkFilter ready = scopeFilter().state(WorkState.READY);
 
     assertThat(ids(ready)).containsExactlyElementsOf(enqueued);
     assertThat(ids(ready, 3)).containsExactlyElementsOf(enqueued.subList(0, 3));
@@ -62,15 +62,15 @@ class OperatorQueriesTest {
     WorkFilter all = scopeFilter();
 
     assertThat(ids(all)).containsExactlyInAnyOrder(ready, leased, manual, undecodable, done);
-    assertThat(ids(all.withState(WorkState.READY))).containsExactly(ready);
-    assertThat(ids(all.withState(WorkState.LEASED))).containsExactly(leased);
-    assertThat(ids(all.withState(WorkState.SUSPENDED)))
+    assertThat(ids(all.state(WorkState.READY))).containsExactly(ready);
+    assertThat(ids(all.state(WorkState.LEASED))).containsExactly(leased);
+    assertThat(ids(all.state(WorkState.SUSPENDED)))
         .containsExactlyInAnyOrder(manual, undecodable);
-    assertThat(ids(all.withCode("manual_resolution"))).containsExactly(manual);
-    assertThat(ids(all.withState(WorkState.SUCCEEDED))).containsExactly(done);
-    assertThat(ids(all.withState(WorkState.FAILED))).isEmpty();
-    assertThat(ids(all.withContract("notes.send"))).hasSize(5);
-    assertThat(ids(all.withContract("notes.other"))).isEmpty();
+    assertThat(ids(all.code("manual_resolution"))).containsExactly(manual);
+    assertThat(ids(all.state(WorkState.SUCCEEDED))).containsExactly(done);
+    assertThat(ids(all.state(WorkState.FAILED))).isEmpty();
+    assertThat(ids(all.contract("notes.send"))).hasSize(5);
+    assertThat(ids(all.contract("notes.other"))).isEmpty();
   }
 
   /**
@@ -94,7 +94,7 @@ class OperatorQueriesTest {
     SearchResult truncated = fixture.operator().search(canceled, 10, null);
     assertThat(truncated.jobs()).isEmpty();
     assertThat(truncated.next()).isPresent();
-    assertThat(fixture.operator().search(canceled.withScope(scope), 10, null).jobs()).hasSize(1);
+    assertThat(fixture.operator().search(canceled.scope(scope), 10, null).jobs()).hasSize(1);
     assertThat(ids(canceled)).containsExactly(first);
     assertChangedOne(fixture.operator().retry(canceled.includingCanceled(), TICKET));
 
@@ -175,7 +175,7 @@ class OperatorQueriesTest {
   }
 
   private WorkFilter scopeFilter() {
-    return WorkFilter.all().withScope(scope);
+    return WorkFilter.all().scope(scope);
   }
 
   private List<UUID> ids(WorkFilter filter) {

@@ -136,7 +136,7 @@ class RetryTest {
             .limit(5)
             .toList();
     UUID canceled = fixture.jobAt(Stage.CANCELED, scope, ProviderSafety.IDEMPOTENT);
-    WorkFilter allFailed = scopeFilter().withState(WorkState.FAILED);
+    WorkFilter allFailed = scopeFilter().state(WorkState.FAILED);
     AuditInfo audit = TICKET.commandId("INC-1");
 
     assertThat(fixture.operator().retry(allFailed, audit)).hasToString("5 changed");
@@ -167,7 +167,7 @@ class RetryTest {
   }
 
   private WorkFilter scopeFilter() {
-    return WorkFilter.all().withScope(scope);
+    return WorkFilter.all().scope(scope);
   }
 
   private CommandResult retryIncludingCanceled(UUID work) {

@@ -185,6 +185,6 @@ class RotationTest {
   }
 
   private WorkFilter scopeFilter() {
-    return WorkFilter.all().withScope(scope);
+    return WorkFilter.all().scope(scope);
   }
 }

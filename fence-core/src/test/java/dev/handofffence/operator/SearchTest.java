@@ -53,25 +53,25 @@ class SearchTest {
         .inScopes("'tenant-' || n % " + scopes)
         .write(scopes == 3 ? 2_500 : 300);
 
-    for (WorkFilter all : List.of(WorkFilter.all(), WorkFilter.all().withScope("tenant-0"))) {
-      assertFinds(all.withContract(refund.name()), 3);
-      assertFinds(all.withKeyPrefix("refund-"), 3);
-      assertFinds(all.withKey("refund-failed"), 1);
-      assertFinds(all.withLabel("customer", "anna"), 3);
-      assertFinds(all.withReference("re_1"), 1);
-      assertFinds(all.withCode("declined"), 1);
-      assertFinds(all.withStatus(WorkStatus.RETRYING), 1);
-      assertFinds(all.withState(WorkState.FAILED), 1);
-      assertFinds(all.withState(WorkState.PENDING), 1);
-      assertFinds(all.withEffect(Effect.UNKNOWN), 1);
+    for (WorkFilter all : List.of(WorkFilter.all(), WorkFilter.all().scope("tenant-0"))) {
+      assertFinds(all.contract(refund.name()), 3);
+      assertFinds(all.keyPrefix("refund-"), 3);
+      assertFinds(all.key("refund-failed"), 1);
+      assertFinds(all.label("customer", "anna"), 3);
+      assertFinds(all.reference("re_1"), 1);
+      assertFinds(all.code("declined"), 1);
+      assertFinds(all.status(WorkStatus.RETRYING), 1);
+      assertFinds(all.state(WorkState.FAILED), 1);
+      assertFinds(all.state(WorkState.PENDING), 1);
+      assertFinds(all.effect(Effect.UNKNOWN), 1);
     }
-    SearchResult byCode = operator.search(WorkFilter.all().withCode("declined"), 25, null);
+    SearchResult byCode = operator.search(WorkFilter.all().code("declined"), 25, null);
     assertThat(byCode.jobs()).hasSize(scopes == 3 ? 0 : 1);
     assertThat(byCode.searchedBackTo().isPresent()).isEqualTo(scopes == 3);
     // These two have an index.
-    assertThat(operator.search(WorkFilter.all().withContract(refund.name()), 25, null).jobs())
+    assertThat(operator.search(WorkFilter.all().contract(refund.name()), 25, null).jobs())
         .hasSize(3);
-    assertThat(operator.search(WorkFilter.all().withStatus(WorkStatus.RETRYING), 25, null).jobs())
+    assertThat(operator.search(WorkFilter.all().status(WorkStatus.RETRYING), 25, null).jobs())
         .hasSize(1);
   }
 
@@ -81,7 +81,7 @@ class SearchTest {
     WorkRows.of(store.database, charge).inScopes("'tenant-' || n % " + scopes).write(1_100);
     // The fixture uses the job ID as the key, and all IDs of this century begin with 0.
     for (WorkFilter filter :
-        List.of(WorkFilter.byState(WorkState.READY), WorkFilter.all().withKeyPrefix("0"))) {
+        List.of(WorkFilter.byState(WorkState.READY), WorkFilter.all().keyPrefix("0"))) {
       assertThat(allPages(filter, 275))
           .hasSize(1_100)
           .doesNotHaveDuplicates()

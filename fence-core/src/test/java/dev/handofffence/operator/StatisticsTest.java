@@ -63,7 +63,7 @@ class StatisticsTest {
       assertThat(all.total(Bucket::errors)).isEqualTo(3);
       assertThat(all.total(Bucket::declined)).isEqualTo(3);
       assertThat(all.errors())
-          .extracting(ErrorGroup::declined, ErrorGroup::attempts)
+          .extracting(ErrorGroup::isDeclined, ErrorGroup::attempts)
           .containsExactly(tuple(false, 2L), tuple(false, 1L), tuple(true, 3L));
       assertThat(all.toString()).doesNotContain("secret");
 

@@ -82,7 +82,7 @@ class WorkOperatorTest {
             .queue()
             .enqueueAndCommit(charge.request("order-3", "a note").delay(Duration.ofDays(1)))
             .workId();
-    WorkFilter jobs = WorkFilter.all().withContract(charge.name());
+    WorkFilter jobs = WorkFilter.all().contract(charge.name());
 
     Map.of(
             WorkStatus.RETRYING,
@@ -93,7 +93,7 @@ class WorkOperatorTest {
             scheduled)
         .forEach(
             (status, id) -> {
-              WorkView work = single(operator.list(jobs.withStatus(status), 10));
+              WorkView work = single(operator.list(jobs.status(status), 10));
               assertThat(work.workId()).isEqualTo(id);
               assertThat(work.status()).isEqualTo(status);
               assertThat(Explanation.of(work, operator.flow().waiting(work)).until())
@@ -128,11 +128,11 @@ class WorkOperatorTest {
     UUID first = enqueue(charge, "tenant-a", "a_%");
     UUID second = enqueue(charge, "tenant-b", "a_%é");
     enqueue(charge, "tenant-a", "abc");
-    WorkFilter prefix = WorkFilter.all().withKeyPrefix("a_%");
+    WorkFilter prefix = WorkFilter.all().keyPrefix("a_%");
 
     assertThat(ids(prefix)).containsExactlyInAnyOrder(first, second);
     assertThat(operator.cancel(prefix, AuditInfo.reason("test data")).changed()).isEqualTo(2);
-    assertThat(ids(prefix.withStatus(WorkStatus.CANCELED)))
+    assertThat(ids(prefix.status(WorkStatus.CANCELED)))
         .containsExactlyInAnyOrder(first, second);
   }
 
@@ -151,7 +151,7 @@ class WorkOperatorTest {
     assertThat(operator.details(found).history())
         .extracting(WorkHistoryEntry::event)
         .containsExactly("enqueued", "claimed", "handed_off", "no_effect");
-    assertThat(operator.list(byKey("order-4711").withScope("tenant-a"), 10)).isEmpty();
+    assertThat(operator.list(byKey("order-4711").scope("tenant-a"), 10)).isEmpty();
     assertThat(operator.list(WorkFilter.byId(expectedId), 10)).hasSize(1);
   }
 
@@ -167,10 +167,10 @@ class WorkOperatorTest {
     assertThat(ids(all())).containsExactly(ready, failed, done);
     assertThat(operator.list(all(), 2)).hasSize(2);
     assertThat(ids(byState(WorkState.SUCCEEDED))).containsExactly(done);
-    assertThat(ids(byState(WorkState.FAILED).withCode("card_declined"))).containsExactly(failed);
-    assertThat(ids(byState(WorkState.READY).withContract(charge.name()))).containsExactly(ready);
+    assertThat(ids(byState(WorkState.FAILED).code("card_declined"))).containsExactly(failed);
+    assertThat(ids(byState(WorkState.READY).contract(charge.name()))).containsExactly(ready);
     assertThat(ids(byState(WorkState.LEASED))).isEmpty();
-    assertThat(ids(all().withContract("another"))).isEmpty();
+    assertThat(ids(all().contract("another"))).isEmpty();
     assertThat(ids(all().changedSince(Instant.now().plus(Duration.ofHours(1))))).isEmpty();
   }
 
@@ -184,7 +184,7 @@ class WorkOperatorTest {
     run(charge, work -> failedWithoutEffect("provider_503"));
     enqueue(charge, "tenant-b", "order-4");
     run(charge, work -> failedWithoutEffect("card_declined"));
-    WorkFilter stuck = all().withContract(charge.name()).withCode("provider_503");
+    WorkFilter stuck = all().contract(charge.name()).code("provider_503");
 
     assertThat(operator.dryRun().retry(stuck, AUDIT).changed()).isEqualTo(3);
     assertThat(ids(byState(WorkState.FAILED))).hasSize(2);
@@ -249,7 +249,7 @@ class WorkOperatorTest {
         .containsExactly(Map.entry(Problem.EVIDENCE_REQUIRED, 1L));
 
     operator.resolve(
-        byState(WorkState.SUSPENDED).withKey("order-1"), Evidence.applied("ch_17"), AUDIT);
+        byState(WorkState.SUSPENDED).key("order-1"), Evidence.applied("ch_17"), AUDIT);
 
     assertThat(store.queue().scope("tenant-a").find(charge, "order-1").orElseThrow().result())
         .contains("ch_17");
@@ -283,7 +283,7 @@ class WorkOperatorTest {
     long staleRevision = single(operator.list(byKey("order-1"), 1)).revision();
     run(charge, PROVIDER_DOWN);
 
-    assertThat(operator.cancel(byKey("order-1").withRevision(staleRevision), AUDIT).refused())
+    assertThat(operator.cancel(byKey("order-1").revision(staleRevision), AUDIT).refused())
         .containsExactly(Map.entry(Problem.REVISION_CONFLICT, 1L));
     assertThat(ids(byState(WorkState.READY))).hasSize(1);
   }
@@ -298,7 +298,7 @@ class WorkOperatorTest {
     enqueue(charge, "tenant-a", "order-1");
     enqueue(charge, "tenant-b", "order-2");
     run(charge, PROVIDER_DOWN);
-    WorkFilter stuck = byState(WorkState.READY).withCode("provider_503");
+    WorkFilter stuck = byState(WorkState.READY).code("provider_503");
 
     CommandResult result =
         operator.onProgress(progress -> operator.retry(stuck, AUDIT)).cancel(stuck, AUDIT);
@@ -320,7 +320,7 @@ class WorkOperatorTest {
         .containsExactly(
             org.assertj.core.groups.Tuple.tuple("tenant-a", ScopeState.DISABLED),
             org.assertj.core.groups.Tuple.tuple("tenant-b", ScopeState.ACTIVE));
-    assertThat(operator.retry(all().withScope("tenant-a"), AUDIT).refused())
+    assertThat(operator.retry(all().scope("tenant-a"), AUDIT).refused())
         .containsExactly(Map.entry(Problem.SCOPE_DISABLED, 1L));
   }
 

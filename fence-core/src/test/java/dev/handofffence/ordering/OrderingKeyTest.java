@@ -113,7 +113,7 @@ class OrderingKeyTest {
 
     switch (how) {
       case "ambiguous" -> operator.resolve(WorkFilter.byKey("first"), Evidence.applied(""), AUDIT);
-      case "pending" -> queue.complete(DEBIT, "op-1", Evidence.rejected("returned"));
+      case "pending" -> queue.reportOutcome(DEBIT, "op-1", Evidence.rejected("returned"));
       default -> queue.cancel(DEBIT, "first");
     }
     runAll();
@@ -334,7 +334,7 @@ class OrderingKeyTest {
     runAll();
     assertThat(view("first").orderingKey()).contains("account-1");
 
-    store.workStore().eraseWork("default", "debit", "first", "olga", "request");
+    store.workStore().eraseWork("default", "debit", "first", AuditInfo.reason("request").actor("olga"));
 
     assertThat(view("first").orderingKey()).isEmpty();
   }

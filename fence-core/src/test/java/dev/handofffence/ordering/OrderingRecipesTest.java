@@ -134,7 +134,7 @@ class OrderingRecipesTest {
     refund();
     runAll();
 
-    store.operator().retry(WorkFilter.all().withCode("unavailable"), AUDIT);
+    store.operator().retry(WorkFilter.all().code("unavailable"), AUDIT);
     runAll();
 
     assertThat(applied).containsExactly("authorize order-1");
@@ -146,7 +146,7 @@ class OrderingRecipesTest {
     refund();
     runAll();
 
-    store.operator().retry(WorkFilter.all().withCode("unavailable").includingCanceled(), AUDIT);
+    store.operator().retry(WorkFilter.all().code("unavailable").includingCanceled(), AUDIT);
     runAll();
 
     assertThat(applied).containsExactly("authorize order-1", "capture order-1", "refund order-1");

@@ -80,7 +80,7 @@ class ScheduledRequestTest {
     runAt(BILLING_TIME);
 
     List<WorkView> found =
-        operator.list(WorkFilter.all().withLabel("customer", "alice@example.com"), 10);
+        operator.list(WorkFilter.all().label("customer", "alice@example.com"), 10);
     assertThat(found).extracting(WorkView::key).containsExactly(JANUARY);
     assertThat(operator.descriptions(found).values()).containsExactly("9.99 USD");
     assertThat(charges.values()).containsExactly("alice");
@@ -142,7 +142,7 @@ class ScheduledRequestTest {
     travelTo(BILLING_TIME);
     run(monthly(request("alice").label("plan", "gold")));
 
-    assertThat(operator.list(WorkFilter.all().withLabel("plan", "gold"), 10)).hasSize(1);
+    assertThat(operator.list(WorkFilter.all().label("plan", "gold"), 10)).hasSize(1);
   }
 
   @Test
@@ -221,11 +221,11 @@ class ScheduledRequestTest {
     UUID lostKey = january().providerKey();
     restore();
     travelTo(BILLING_TIME.plusSeconds(60));
-    queue.complete(contract, lostKey, "ch_1", Evidence.applied("paid"));
+    queue.reportOutcome(contract, lostKey, "ch_1", Evidence.applied("paid"));
 
     queue.schedule(monthly(request("20 EUR")));
     run();
-    queue.complete(contract, lostKey, "ch_1", Evidence.applied("paid"));
+    queue.reportOutcome(contract, lostKey, "ch_1", Evidence.applied("paid"));
 
     assertThat(charges.values()).containsExactly("10 EUR");
     assertThat(january().effect()).isEqualTo(Effect.UNKNOWN);
@@ -254,7 +254,7 @@ class ScheduledRequestTest {
 
   private void encryptIf(boolean isEncrypted) {
     if (isEncrypted) {
-      store.workStore().encrypt(keys, "olga", "test");
+      store.workStore().encrypt(keys, AuditInfo.reason("test").actor("olga"));
     }
   }
 

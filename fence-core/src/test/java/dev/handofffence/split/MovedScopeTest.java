@@ -52,7 +52,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MovedScopeTest {
 
   private static final String SCOPE = "moves";
-  private static final WorkFilter JOBS = WorkFilter.all().withScope(SCOPE);
+  private static final WorkFilter JOBS = WorkFilter.all().scope(SCOPE);
 
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
   private final DataSource owner = database.owner();
@@ -63,14 +63,14 @@ class MovedScopeTest {
   @Test
   void everyOperation_isRefusedAndWritesNothing() throws Exception {
     tenants.fill(owner, SCOPE);
-    queue.complete(
+    queue.reportOutcome(
         CHARGE,
         queue.find(CHARGE, "canceled").orElseThrow().providerKey(),
         "stray",
         Evidence.applied("paid"));
-    queue.complete(CHARGE, "unmatched", Evidence.applied("paid"));
+    queue.reportOutcome(CHARGE, "unmatched", Evidence.applied("paid"));
     WorkConflict conflict = operator.conflicts().get(0);
-    WorkView job = operator.list(JOBS.withKey("delayed"), 1).get(0);
+    WorkView job = operator.list(JOBS.key("delayed"), 1).get(0);
     WorkFilter exactly =
         WorkFilter.exactly(List.of(WorkRevision.of(SCOPE, job.workId(), job.revision())));
     Instant now = Instant.now();
@@ -88,14 +88,14 @@ class MovedScopeTest {
             () -> queue.find(CHARGE, "unknown"),
             () -> queue.cancel(CHARGE, "delayed"),
             () -> queue.reschedule(CHARGE, "delayed", now),
-            () -> queue.complete(CHARGE, SCOPE + "/pending", Evidence.applied("paid")),
-            () -> queue.complete(CHARGE, UUID.randomUUID(), "unknown", Evidence.applied("paid")),
+            () -> queue.reportOutcome(CHARGE, SCOPE + "/pending", Evidence.applied("paid")),
+            () -> queue.reportOutcome(CHARGE, UUID.randomUUID(), "unknown", Evidence.applied("paid")),
             () ->
                 queue.schedule(
                     Schedule.every(Duration.ofDays(1), CHARGE.request("other", "other"))),
             () -> queue.unschedule("invoice"),
             () -> operator.list(JOBS, 10),
-            () -> operator.search(JOBS.withKeyPrefix("s"), 10, null),
+            () -> operator.search(JOBS.keyPrefix("s"), 10, null),
             () -> operator.listInOrder(SCOPE, "card", 10),
             () -> operator.details(job),
             () -> operator.content(job),
@@ -115,10 +115,10 @@ class MovedScopeTest {
             () -> operator.flow().resume(FlowTarget.ofScope(SCOPE), SPLIT),
             () -> operator.schedules().runNow(SCOPE, "invoice", SPLIT),
             () -> operator.schedules().delete(SCOPE, "invoice", SPLIT),
-            () -> operator.settlements().reconcile(report.inScope(SCOPE), Stream.empty(), SPLIT),
+            () -> operator.settlements().applyReport(report.inScope(SCOPE), Stream.empty(), SPLIT),
             () ->
                 WorkStore.of(database.retention())
-                    .eraseWork(SCOPE, CHARGE.name(), "succeeded", "olga", "request"))
+                    .eraseWork(SCOPE, CHARGE.name(), "succeeded", AuditInfo.reason("request").actor("olga")))
         .forEach(call -> assertRefused(Problem.SCOPE_MOVED, call));
     assertThatThrownBy(() -> Tenants.sql(database.runtime(), "SELECT durable.read_scope('moves')"))
         .hasMessageContaining("DUR428");
@@ -137,16 +137,16 @@ class MovedScopeTest {
             WorkFilter.all(),
             WorkFilter.byKey("delayed"),
             WorkFilter.byId(job.workId()),
-            WorkFilter.all().withKeyPrefix("d"),
-            WorkFilter.all().withContract(CHARGE.name()),
-            WorkFilter.all().withReference(SCOPE + "/pending"),
+            WorkFilter.all().keyPrefix("d"),
+            WorkFilter.all().contract(CHARGE.name()),
+            WorkFilter.all().reference(SCOPE + "/pending"),
             WorkFilter.byState(WorkState.SUSPENDED))) {
       assertThat(operator.list(filter, 10)).isEmpty();
       assertThat(operator.cancel(filter, SPLIT).changed()).isZero();
     }
     operator
         .settlements()
-        .reconcile(report, Stream.of(SettlementLine.applied(SCOPE + "/pending")), SPLIT);
+        .applyReport(report, Stream.of(SettlementLine.applied(SCOPE + "/pending")), SPLIT);
     assertThat(operator.counts()).isEmpty();
     assertThat(operator.conflicts()).isEmpty();
     assertThat(operator.scopes()).extracting(ScopeView::state).containsExactly(ScopeState.MOVED);
@@ -271,7 +271,7 @@ class MovedScopeTest {
   void attemptThatTheStoreMayHaveLost_refusesTheMarkUntilALaterHeartbeatOmitsTheJob(String loss) {
     queue.enqueueAndCommit(request("order"));
     if (loss.equals("rotation")) {
-      WorkStore.of(owner).rotateEpoch("olga", "restore", TIMEOUT);
+      WorkStore.of(owner).rotateEpoch(AuditInfo.reason("restore").actor("olga"), TIMEOUT);
     } else {
       database.executeWithoutTriggers("UPDATE durable.server SET timeline = 0");
       queue.scope("other").enqueueAndCommit(request("records-the-failover"));
@@ -358,7 +358,7 @@ class MovedScopeTest {
   void rotationWhileMoved_countsOnceTheScopeIsBack() {
     queue.enqueueAndCommit(request("order"));
     operator.markScopeMoved(SCOPE, SPLIT);
-    WorkStore.of(owner).rotateEpoch("olga", "restore", TIMEOUT);
+    WorkStore.of(owner).rotateEpoch(AuditInfo.reason("restore").actor("olga"), TIMEOUT);
     assertThat(operator.failovers().ambiguousJobs()).isEmpty();
 
     operator.unmarkScopeMoved(SCOPE, SPLIT);
@@ -386,7 +386,7 @@ class MovedScopeTest {
     tenants.fill(owner, SCOPE);
     operator.markScopeMoved(SCOPE, SPLIT);
 
-    assertThat(WorkStore.of(database.retention()).eraseScope(SCOPE, "olga", "split")).isEqualTo(11);
+    assertThat(WorkStore.of(database.retention()).eraseScope(SCOPE, AuditInfo.reason("split").actor("olga"))).isEqualTo(11);
 
     assertRefused(Problem.INVALID_REQUEST, () -> operator.unmarkScopeMoved(SCOPE, SPLIT));
     assertRefused(Problem.SCOPE_MOVED, () -> queue.enqueueAndCommit(request("succeeded")));

@@ -7,6 +7,7 @@ import static dev.handofffence.split.Tenants.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
@@ -77,7 +78,7 @@ final class SplitProcedure {
           assertRefused(
               Problem.SCOPE_MOVED,
               () -> WorkQueue.of(former).scope(scope).enqueueAndCommit(request("succeeded")));
-          assertThat(WorkStore.of(former).eraseScope(scope, "olga", "split")).isEqualTo(11);
+          assertThat(WorkStore.of(former).eraseScope(scope, AuditInfo.reason("split").actor("olga"))).isEqualTo(11);
           assertRefused(
               Problem.SCOPE_MOVED,
               () -> WorkQueue.of(former).scope(scope).enqueueAndCommit(request("succeeded")));
@@ -102,7 +103,7 @@ final class SplitProcedure {
     assertThat(operator.failingCallCounts()).isEmpty();
     assertThat(operator.flow().pauses()).isEmpty();
     assertThat(operator.schedules().list("", 100)).hasSize(1);
-    assertThat(operator.failovers().list()).allMatch(FailoverView::lossless);
+    assertThat(operator.failovers().list()).allMatch(FailoverView::isLossless);
     assertThat(operator.failovers().ambiguousJobs()).isEmpty();
   }
 

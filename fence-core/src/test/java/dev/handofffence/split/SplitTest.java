@@ -9,6 +9,7 @@ import static dev.handofffence.split.Tenants.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.Problem;
 import dev.handofffence.Schedule;
 import dev.handofffence.WorkQueue;
@@ -59,7 +60,7 @@ class SplitTest {
     DataSource stale = copy();
     tenants.runOnce(original);
     queue.cancel(CHARGE, "canceled");
-    WorkStore.of(original).eraseWork("moves", CHARGE.name(), "sent", "olga", "request");
+    WorkStore.of(original).eraseWork("moves", CHARGE.name(), "sent", AuditInfo.reason("request").actor("olga"));
     queue.enqueueAndCommit(request("late"));
     WorkOperator.of(original).markScopeMoved("moves", SPLIT);
 

@@ -159,13 +159,13 @@ final class Tenants {
   void finish(DataSource database, String scope) {
     WorkOperator operator = WorkOperator.of(database);
     WorkQueue queue = WorkQueue.of(database).scope(scope);
-    WorkFilter jobs = WorkFilter.all().withScope(scope);
+    WorkFilter jobs = WorkFilter.all().scope(scope);
     operator.flow().resume(FlowTarget.ofScope(scope), SPLIT);
-    assertThat(queue.complete(CHARGE, scope + "/pending", Evidence.applied("paid")))
+    assertThat(queue.reportOutcome(CHARGE, scope + "/pending", Evidence.applied("paid")))
         .isNotEqualTo(OutcomeStatus.NOT_FOUND);
     assertThat(
             operator
-                .resolve(jobs.withKey("ambiguous"), Evidence.applied("\"paid\""), SPLIT)
+                .resolve(jobs.key("ambiguous"), Evidence.applied("\"paid\""), SPLIT)
                 .refused())
         .isEmpty();
     await()

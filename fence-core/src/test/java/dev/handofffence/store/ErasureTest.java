@@ -50,15 +50,15 @@ class ErasureTest {
             .split(" ", -1);
     assertThat(contents("acme")).contains(secrets);
 
-    assertThat(store.eraseWork("acme", CHARGE.name(), "order-1", "olga", "request 4711")).isTrue();
-    assertThat(store.eraseWork("acme", CHARGE.name(), "order-1", "olga", "repeated")).isTrue();
+    assertThat(store.eraseWork("acme", CHARGE.name(), "order-1", AuditInfo.reason("request 4711").actor("olga"))).isTrue();
+    assertThat(store.eraseWork("acme", CHARGE.name(), "order-1", AuditInfo.reason("repeated").actor("olga"))).isTrue();
 
     assertThat(contents("acme"))
         .doesNotContain(secrets)
         .contains("olga", "request 4711")
         .doesNotContain("repeated");
     assertThat(queue.enqueueAndCommit(request).isDuplicate()).isTrue();
-    assertThat(store.eraseWork("acme", "other", "order-1", "olga", "request")).isFalse();
+    assertThat(store.eraseWork("acme", "other", "order-1", AuditInfo.reason("request").actor("olga"))).isFalse();
   }
 
   @Test
@@ -114,7 +114,7 @@ class ErasureTest {
     String other = fillEveryTable();
     queue.enqueueAllAndCommit(
         IntStream.range(0, 1_000).mapToObj(i -> CHARGE.request("k-" + i, "a note")).toList());
-    operator.cancel(WorkFilter.all().withScope("acme"), AUDIT);
+    operator.cancel(WorkFilter.all().scope("acme"), AUDIT);
     operator.disableScope("acme", AuditInfo.reason("account closed"));
 
     assertThat(eraseScope()).isEqualTo(1_001);
@@ -147,11 +147,11 @@ class ErasureTest {
 
   /** Erases the job that {@link ScopedRows#insert} creates. */
   private void eraseJob() {
-    assertThat(store.eraseWork("acme", "c", "k", "olga", "request")).isTrue();
+    assertThat(store.eraseWork("acme", "c", "k", AuditInfo.reason("request").actor("olga"))).isTrue();
   }
 
   private long eraseScope() {
-    return store.eraseScope("acme", "olga", "request");
+    return store.eraseScope("acme", AuditInfo.reason("request").actor("olga"));
   }
 
   /** Returns the tables that have the given column and contain rows of the scope "acme". */

@@ -123,7 +123,7 @@ class RetentionTest {
     purge();
 
     assertThat(fixture.retry(scope, work)).hasToString("0 changed");
-    assertThat(fixture.operator().list(WorkFilter.all().withScope(scope), 1_000)).isEmpty();
+    assertThat(fixture.operator().list(WorkFilter.all().scope(scope), 1_000)).isEmpty();
   }
 
   @Test
@@ -198,12 +198,12 @@ class RetentionTest {
     queue.enqueueAllAndCommit(
         IntStream.range(0, 1_000).mapToObj(i -> CONTRACT.request("k-" + i, "a note")).toList());
     queue.enqueueAndCommit(CONTRACT.request("last", "a note"));
-    fixture.operator().cancel(WorkFilter.all().withScope(scope), TICKET);
+    fixture.operator().cancel(WorkFilter.all().scope(scope), TICKET);
     clock.advance(Duration.ofDays(366));
 
     RetentionResult result = purge();
 
-    assertThat(result.complete()).isTrue();
+    assertThat(result.isComplete()).isTrue();
     assertThat(result.removedWork()).isEqualTo(1_001);
     assertThat(result.removedKeys()).isEqualTo(1_001);
   }
@@ -375,9 +375,9 @@ class RetentionTest {
     do {
       result = retention.purge(POLICY, Duration.ZERO);
       removed.add(result.removedWork());
-    } while (!result.complete() && removed.size() < 50);
+    } while (!result.isComplete() && removed.size() < 50);
 
-    assertThat(result.complete()).isTrue();
+    assertThat(result.isComplete()).isTrue();
     assertThat(removed)
         .as("one batch per call")
         .filteredOn(count -> count > 0)

@@ -4,6 +4,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.FenceException;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkQueue;
@@ -163,7 +164,7 @@ class RotateEpochTest {
   }
 
   private UUID rotate() {
-    return store.rotateEpoch("deployer", "restored", Duration.ofHours(1));
+    return store.rotateEpoch(AuditInfo.reason("restored").actor("deployer"), Duration.ofHours(1));
   }
 
   private String epochCount() {

@@ -41,7 +41,7 @@ class TombstoneTest {
   void jobWithAConflict_isPurgedOnlyAfterItIsAcknowledged() {
     queue.enqueueAndCommit(CHARGE.request("order-1", "a note"));
     queue.cancel(CHARGE, "order-1");
-    queue.complete(
+    queue.reportOutcome(
         CHARGE,
         queue.find(CHARGE, "order-1").orElseThrow().providerKey(),
         "pi_1",
@@ -92,14 +92,14 @@ class TombstoneTest {
     boolean succeeded = state == Stage.SUCCEEDED;
 
     assertThat(
-            queue.complete(
+            queue.reportOutcome(
                 CHARGE,
                 queue.find(CHARGE, "order-1").orElseThrow().providerKey(),
                 "pi_1",
                 succeeded ? paid : returned))
         .isEqualTo(OutcomeStatus.DUPLICATE);
     assertThat(
-            queue.complete(
+            queue.reportOutcome(
                 CHARGE,
                 queue.find(CHARGE, "order-1").orElseThrow().providerKey(),
                 "pi_1",

@@ -108,7 +108,7 @@ class CodecSecretsTest {
         definition(Text.class, AsNumber.class, WorkExit.ambiguous("unused"))
             .onCompletion((tx, work) -> assertThat(work.result()).isPresent());
     run(newer);
-    store.queue().complete(contract(Text.class, Text.class), "op-1", Evidence.applied(TEXT));
+    store.queue().reportOutcome(contract(Text.class, Text.class), "op-1", Evidence.applied(TEXT));
 
     run(newer);
 

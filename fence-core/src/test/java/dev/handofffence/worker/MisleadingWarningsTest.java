@@ -40,7 +40,7 @@ class MisleadingWarningsTest {
                       store
                           .queue()
                           .scope(Store.SCOPE)
-                          .complete(contract, work.providerKey(), "ch_1", paid);
+                          .reportOutcome(contract, work.providerKey(), "ch_1", paid);
                       return paid;
                     }));
     builder.runOnce(1, WorkerFixture.TIMEOUT);

@@ -144,7 +144,7 @@ class OutcomeRecordingTest {
         store.worker(
             contract,
             work -> {
-              if (!work.id().equals(jobs.get(0))) {
+              if (!work.workId().equals(jobs.get(0))) {
                 isWriterBlocked.await();
               }
               remaining.countDown();

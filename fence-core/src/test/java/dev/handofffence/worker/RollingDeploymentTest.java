@@ -136,7 +136,7 @@ class RollingDeploymentTest {
 
   private Body<String, String> recordingExecutor(String name) {
     return work -> {
-      lastAttempts.put(work.id(), name + ", " + work.payload());
+      lastAttempts.put(work.workId(), name + ", " + work.payload());
       return WorkExit.succeeded("sent");
     };
   }

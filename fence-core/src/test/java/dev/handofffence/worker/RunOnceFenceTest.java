@@ -93,7 +93,7 @@ class RunOnceFenceTest {
             contract,
             work -> {
               fences.add(work.fence());
-              call.accept(work.fence(), work.id());
+              call.accept(work.fence(), work.workId());
               return WorkExit.succeeded(result);
             });
     UUID work = store.enqueue(contract);

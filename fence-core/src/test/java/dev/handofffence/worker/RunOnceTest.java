@@ -127,7 +127,7 @@ class RunOnceTest {
                 Body.executor(
                     contract,
                     work -> {
-                      order.add(work.id());
+                      order.add(work.workId());
                       return WorkExit.succeeded("sent");
                     }));
     UUID last = store.enqueue(Store.SCOPE, contract, r -> r.priority(0));
@@ -193,7 +193,7 @@ class RunOnceTest {
             contract,
             work -> {
               if (leftOpen.isEmpty()) {
-                leftOpen.add(lock(work.id()));
+                leftOpen.add(lock(work.workId()));
               }
               return WorkExit.succeeded("sent");
             });

@@ -220,7 +220,7 @@ class RunOnceTokenTest {
   private WorkExit<String> awaitFinishOrCancellation(CancellationToken cancellation)
       throws InterruptedException {
     while (!mayFinish.await(10, TimeUnit.MILLISECONDS)) {
-      if (cancellation.isCancelled()) {
+      if (cancellation.isCanceled()) {
         return WorkExit.retryBeforeEffect("stopped");
       }
     }

@@ -166,7 +166,7 @@ class SecretsTest {
         .runOnce(1, Duration.ofMinutes(5));
     WorkOperator operator = WorkOperator.of(database.operator());
     AuditInfo audit = AuditInfo.reason("hush reason").actor("hush actor").commandId("hush-cancel");
-    WorkFilter filter = WorkFilter.byKey("hush-key").withScope(SCOPE);
+    WorkFilter filter = WorkFilter.byKey("hush-key").scope(SCOPE);
     assertChangedOne(operator.cancel(filter, audit));
     WorkDetails details = operator.details(operator.list(filter, 1).get(0));
     values.addAll(
@@ -174,7 +174,7 @@ class SecretsTest {
             request(SEND),
             audit,
             filter,
-            filter.withContract("hush").withCode("hush"),
+            filter.contract("hush").code("hush"),
             Evidence.applied("hush"),
             WorkExit.succeeded("hush"),
             details,
@@ -195,7 +195,7 @@ class SecretsTest {
   @Test
   void validationErrors_hideApplicationData() {
     String tooLong = MARKER + "x".repeat(200);
-    assertNoSecretInError(() -> WorkFilter.all().withScope(tooLong));
+    assertNoSecretInError(() -> WorkFilter.all().scope(tooLong));
     assertNoSecretInError(() -> AuditInfo.reason("test").commandId("hush hush"));
     assertNoSecretInError(
         () -> Store.testContract(ProviderSafety.IDEMPOTENT).request("hush\nhush", "x"));
@@ -203,7 +203,7 @@ class SecretsTest {
     assertNoSecretInError(() -> AuditInfo.reason("hush").commandId("hush hush"));
     assertNoSecretInError(() -> WorkFilter.byKey("hush\nhush"));
     assertNoSecretInError(() -> contract("hush hush", WorkerFixture.TEXT));
-    assertNoSecretInError(() -> WorkStore.of(database.owner()).rotateEpoch(tooLong, "hush"));
+    assertNoSecretInError(() -> WorkStore.of(database.owner()).rotateEpoch(AuditInfo.reason("hush").actor(tooLong)));
     assertNoSecretInError(
         () -> WorkQueue.builder(database.runtime()).allowEndpoint("jdbc:hush://hush:hush@hush"));
     assertNoSecretInError(() -> queue().enqueueAndCommit(request(contract(new FailingCodec()))));

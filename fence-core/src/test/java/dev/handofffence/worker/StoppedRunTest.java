@@ -198,7 +198,7 @@ class StoppedRunTest {
                     context -> {
                       maxRunning.accumulateAndGet(running.incrementAndGet(), Math::max);
                       handedOff.countDown();
-                      if (context.id().equals(work)) {
+                      if (context.workId().equals(work)) {
                         handedOff.await(); // do not terminate the other attempt's handoff
                         killSessions();
                         killed.countDown();

@@ -331,7 +331,7 @@ class StuckCallTest {
         Background.run(() -> WorkerFixture.until(() -> mayReturn.getCount() == 0))
             .join(); // ignores interrupts
       }
-      completedJobs.add(work.id());
+      completedJobs.add(work.workId());
     }
   }
 

@@ -105,7 +105,7 @@ final class WorkerFixture {
         running.countDown();
         mayFinish.await();
         registration.close();
-        return work.cancellation().isCancelled()
+        return work.cancellation().isCanceled()
             ? WorkExit.retryBeforeEffect("stopped")
             : WorkExit.succeeded("sent");
       };

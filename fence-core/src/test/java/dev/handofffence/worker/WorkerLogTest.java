@@ -2,6 +2,7 @@ package dev.handofffence.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.Encryption;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
@@ -99,7 +100,7 @@ class WorkerLogTest {
     try (Worker worker = builder.start()) {
       WorkerFixture.untilHealthy(worker);
     }
-    store.workStore().encrypt(keys, "test", "test");
+    store.workStore().encrypt(keys, AuditInfo.reason("test").actor("test"));
     try (Worker worker = builder.start()) {
       WorkerFixture.untilHealthy(worker);
     }

@@ -174,7 +174,7 @@ public final class FenceLibrary extends Library {
             .find(contractOf(payment.style()), payment.key())
             .orElseThrow();
     if (job.state().isTerminal()) {
-      if (operator.conflicts().stream().anyMatch(each -> each.work().workId().equals(job.id()))) {
+      if (operator.conflicts().stream().anyMatch(each -> each.work().workId().equals(job.workId()))) {
         return State.NEEDS_OPERATOR;
       }
       String unpaid = "SELECT 1 FROM payment WHERE id = ? AND status = 'UNPAID'";
@@ -183,7 +183,7 @@ public final class FenceLibrary extends Library {
       return awaitsCallback ? State.RUNNING : State.ENDED;
     }
     var view = operator.list(WorkFilter.byKey(payment.key()), 1).get(0);
-    boolean awaitsReconciler = payment.style() == Style.LOOKUP && view.ambiguous();
+    boolean awaitsReconciler = payment.style() == Style.LOOKUP && view.isAmbiguous();
     return view.suspendReason().isEmpty() || awaitsReconciler
         ? State.RUNNING
         : State.NEEDS_OPERATOR;

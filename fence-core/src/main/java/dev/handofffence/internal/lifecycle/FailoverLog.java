@@ -25,13 +25,13 @@ record FailoverLog(int failoverNo, List<Failover> failovers) {
       int id,
       Instant lostAfter,
       Instant detectedAt,
-      boolean sendsIntact,
-      boolean lossless,
+      boolean hasIntactSends,
+      boolean isLossless,
       @Nullable Instant acknowledgedAt) {}
 
   /** Returns the failovers that may have lost whole attempts. */
   Stream<Failover> lossy() {
-    return failovers.stream().filter(failover -> !failover.sendsIntact());
+    return failovers.stream().filter(failover -> !failover.hasIntactSends());
   }
 
   /**
@@ -40,8 +40,8 @@ record FailoverLog(int failoverNo, List<Failover> failovers) {
    */
   boolean supports(Fact fact, List<Permit> permits) {
     return failovers.stream()
-        .filter(each -> each.id() == fact.failover() && each.sendsIntact())
-        .allMatch(each -> !each.lossless() && followsRunningAttempt(fact, permits));
+        .filter(each -> each.id() == fact.failover() && each.hasIntactSends())
+        .allMatch(each -> !each.isLossless() && followsRunningAttempt(fact, permits));
   }
 
   private static boolean followsRunningAttempt(Fact loss, List<Permit> permits) {
@@ -58,7 +58,7 @@ record FailoverLog(int failoverNo, List<Failover> failovers) {
         .orElse(null);
   }
 
-  FailoverLog assuming(int id, boolean lossless) {
+  FailoverLog assuming(int id, boolean isLossless) {
     List<Failover> changed = new ArrayList<>(failovers);
     changed.replaceAll(
         each ->
@@ -68,9 +68,9 @@ record FailoverLog(int failoverNo, List<Failover> failovers) {
                     id,
                     each.lostAfter(),
                     each.detectedAt(),
-                    lossless,
-                    lossless,
-                    lossless ? each.acknowledgedAt() : null));
+                    isLossless,
+                    isLossless,
+                    isLossless ? each.acknowledgedAt() : null));
     return new FailoverLog(failoverNo, changed);
   }
 }

@@ -61,7 +61,7 @@ public final class Losses {
     for (Failover failover : job.failoverLog().failovers()) {
       if (failover.id() > row.knownFailoverNo()) {
         addIfItCouldHaveRun(failover);
-      } else if (row.enqueueFailoverNo > 0 && !failover.sendsIntact()) {
+      } else if (row.enqueueFailoverNo > 0 && !failover.hasIntactSends()) {
         addIfItMayRepeatALostJob(failover);
       }
     }
@@ -103,9 +103,9 @@ public final class Losses {
   /** Applies to a job that existed before the failover. */
   private void addIfItCouldHaveRun(Failover failover) {
     boolean couldHaveRun;
-    if (failover.lossless() || hasSucceeded() || row.reason == SuspendReason.SCOPE_DISABLED) {
+    if (failover.isLossless() || hasSucceeded() || row.reason == SuspendReason.SCOPE_DISABLED) {
       couldHaveRun = false;
-    } else if (failover.sendsIntact()) {
+    } else if (failover.hasIntactSends()) {
       couldHaveRun = row.is(WorkState.LEASED); // its handoff record may be missing
     } else if (job.isFinished() || row.is(WorkState.LEASED)) {
       couldHaveRun = true; // a finished job may have been retried

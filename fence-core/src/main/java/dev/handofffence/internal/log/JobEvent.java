@@ -22,7 +22,7 @@ public record JobEvent(
     int attempt,
     Optional<WorkState> state,
     Optional<String> code,
-    boolean failed,
+    boolean hasFailed,
     Optional<Throwable> error,
     Duration duration,
     Map<String, String> headers)
@@ -41,7 +41,7 @@ public record JobEvent(
   public JobEvent with(
       @Nullable WorkState state,
       @Nullable String code,
-      boolean failed,
+      boolean hasFailed,
       @Nullable ApplicationError error,
       long durationNanos) {
     return new JobEvent(
@@ -51,7 +51,7 @@ public record JobEvent(
         attempt,
         Optional.ofNullable(state),
         Optional.ofNullable(code),
-        failed,
+        hasFailed,
         Optional.ofNullable(error).map(ApplicationError::throwable),
         Duration.ofNanos(durationNanos),
         headers);

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A snapshot of a job. The payload and result are decoded only when they are requested. */
 public record StoredWork<P, R>(
-    UUID id,
+    UUID workId,
     UUID providerKey,
     String scope,
     String key,
@@ -32,7 +32,7 @@ public record StoredWork<P, R>(
   /** Returns the job with a more recent answer than the stored one. */
   public StoredWork<P, R> withEffect(Effect current, @Nullable String currentReference) {
     return new StoredWork<>(
-        id,
+        workId,
         providerKey,
         scope,
         key,
@@ -68,6 +68,6 @@ public record StoredWork<P, R>(
   /** Omits application data, which may identify a customer. */
   @Override
   public String toString() {
-    return "Work[id=" + id + ", state=" + state + "]";
+    return "Work[id=" + workId + ", state=" + state + "]";
   }
 }

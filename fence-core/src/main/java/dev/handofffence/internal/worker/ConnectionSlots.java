@@ -35,7 +35,7 @@ final class ConnectionSlots {
    * @throws CancellationException if the attempt is canceled while it waits
    */
   void handOff(Attempt attempt, Runnable handoff) {
-    if (!acquire(() -> attempt.token().isCancelled() || isBlocked())) {
+    if (!acquire(() -> attempt.token().isCanceled() || isBlocked())) {
       attempt.cancel();
       throw new CancellationException("The attempt was canceled before its handoff");
     }

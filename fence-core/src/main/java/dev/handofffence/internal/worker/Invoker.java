@@ -63,7 +63,7 @@ final class Invoker {
 
   private <P, R> void invoke(Attempt attempt, Registration<P, R> registration) {
     RunningWork<P, R> work = prepare(attempt, registration);
-    if (work != null && attempt.token().isCancelled()) {
+    if (work != null && attempt.token().isCanceled()) {
       attempt.setOutcome(Exit.CLAIM_RELEASED, "stopped_before_start");
     } else if (work != null) {
       callExecutor(attempt, registration, work);
@@ -197,8 +197,8 @@ final class Invoker {
   }
 
   private static boolean isCurrent(Attempt attempt, long now) {
-    return !attempt.token().isCancelled()
-        && !attempt.leaseToken().isCancelled()
+    return !attempt.token().isCanceled()
+        && !attempt.leaseToken().isCanceled()
         && attempt.hasLease(now);
   }
 
@@ -243,7 +243,7 @@ final class Invoker {
    * Unlike a timeout, this does not count toward the attempt limit.
    */
   private static boolean wasStopped(Attempt attempt) {
-    return attempt.token().isCancelled() && !attempt.leaseToken().isCancelled();
+    return attempt.token().isCanceled() && !attempt.leaseToken().isCanceled();
   }
 
   /**

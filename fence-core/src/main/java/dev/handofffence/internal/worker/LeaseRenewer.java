@@ -99,7 +99,7 @@ final class LeaseRenewer {
   private long checkExpiry() {
     long now = System.nanoTime();
     engine
-        .attempts(attempt -> !attempt.hasLease(now) && !attempt.leaseToken().isCancelled())
+        .attempts(attempt -> !attempt.hasLease(now) && !attempt.leaseToken().isCanceled())
         .forEach(this::markLeaseLost);
     return engine.attempts(attempt -> attempt.hasLease(now)).stream()
         .mapToLong(attempt -> attempt.leaseEndsAt() - now)

@@ -65,7 +65,7 @@ final class RunningWork<P, R> implements WorkContext<P, R> {
   }
 
   @Override
-  public UUID id() {
+  public UUID workId() {
     return attempt.workId();
   }
 

@@ -102,7 +102,7 @@ class FastPathTest {
       throws SQLException {
     String scope = Store.newScope();
     UUID work = store.write(scope, contract);
-    WorkFilter job = WorkFilter.byId(work).withScope(scope);
+    WorkFilter job = WorkFilter.byId(work).scope(scope);
     Exit earlier =
         switch (past) {
           case NOT_SENT -> Exit.RETRY;
@@ -128,7 +128,7 @@ class FastPathTest {
       store.operator().cancel(job, AUDIT);
     } else if (past == Past.EARLY_WEBHOOK) {
       UUID key = store.operator().list(job, 1).get(0).providerKey();
-      store.queue().scope(scope).complete(contract, key, "pi_1", Evidence.applied("early"));
+      store.queue().scope(scope).reportOutcome(contract, key, "pi_1", Evidence.applied("early"));
     }
     return claim;
   }

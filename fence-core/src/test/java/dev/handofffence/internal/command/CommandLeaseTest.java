@@ -71,15 +71,15 @@ class CommandLeaseTest {
                   (Connection transaction, dev.handofffence.CancellationToken token) -> true,
                   dev.handofffence.CancellationToken.none()));
       CompletableFuture<CommandResult> cancel =
-          Background.supply(() -> fixture.cancel(job.scopeId(), job.id()));
+          Background.supply(() -> fixture.cancel(job.scopeId(), job.workId()));
 
       Waits.untilBlockedBy(fixture.store.database, application.backend());
       assertThat(cancel).isNotDone();
       application.commit();
 
       assertChangedOne(cancel.get(300, TimeUnit.SECONDS));
-      assertThat(fixture.store.state(job.id())).isEqualTo("leased");
-      assertThat(fixture.store.isCancelRequested(job.id())).isTrue();
+      assertThat(fixture.store.state(job.workId())).isEqualTo("leased");
+      assertThat(fixture.store.isCancelRequested(job.workId())).isTrue();
     }
   }
 

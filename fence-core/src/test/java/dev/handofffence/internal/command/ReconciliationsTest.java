@@ -65,7 +65,7 @@ class ReconciliationsTest {
 
     assertThat(claimed.scope()).isEqualTo(scope);
     assertThat(claimed.workId()).isEqualTo(work);
-    assertThat(claimed.contractName()).isEqualTo(CONTRACT.name());
+    assertThat(claimed.contract()).isEqualTo(CONTRACT.name());
     assertThat(claimed.contractVersion()).isEqualTo(String.valueOf(CONTRACT.version()));
     assertThat(new String(claimed.payload(), StandardCharsets.UTF_8)).isEqualTo("a note");
     assertThat(claimed.attempt()).isEqualTo(1);

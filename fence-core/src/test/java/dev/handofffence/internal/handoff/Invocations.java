@@ -24,7 +24,7 @@ public final class Invocations {
   static Invocation of(DurableDatabase database, RunningJob work) {
     UUID owner = UUID.fromString(work.read(RunningJob.Row.PERMIT, "lease_owner"));
     Claim claim =
-        new Claim(work.scopeId(), Long.parseLong(work.scopeKey()), work.id(), 1, 1, owner);
+        new Claim(work.scopeId(), Long.parseLong(work.scopeKey()), work.workId(), 1, 1, owner);
     return prepare(claim, identityOf(database), database);
   }
 

@@ -235,7 +235,7 @@ final class Library implements AutoCloseable {
     return store
         .queue(new SingleConnectionDataSource(runtime, true))
         .scope(job.scope)
-        .complete(definition, key, reference, evidence)
+        .reportOutcome(definition, key, reference, evidence)
         .name()
         .toLowerCase(Locale.ROOT);
   }
@@ -333,7 +333,7 @@ final class Library implements AutoCloseable {
 
   private CommandResult runCommand(Action action, Job job) {
     WorkFilter filter = jobFilter(job.scope, job.id);
-    WorkFilter revisionFilter = filter.withRevision(operator.list(filter, 1).get(0).revision());
+    WorkFilter revisionFilter = filter.revision(operator.list(filter, 1).get(0).revision());
     return switch (action) {
       case RESCHEDULE ->
           operator.reschedule(revisionFilter, Instant.now().plus(Duration.ofHours(12)), TICKET);

@@ -109,7 +109,7 @@ record ErraticExecutor(
     if (refused.isPresent()) {
       return refused.get();
     }
-    work.cancellation().throwIfCancelled();
+    work.cancellation().throwIfCanceled();
     return WorkExit.succeeded(send(work, startedAt, failurePoint, random));
   }
 
@@ -123,7 +123,7 @@ record ErraticExecutor(
     if (failurePoint < 0.17) {
       throw new NotSentException();
     }
-    work.cancellation().throwIfCancelled();
+    work.cancellation().throwIfCanceled();
     provider.send(work, startedAt, failurePoint > 0.20);
     randomDelay(random, 5);
     throwIf(failurePoint < 0.22, "after the send");
@@ -150,7 +150,7 @@ record ErraticExecutor(
         }
         // Long delays are rare here, because an open handoff blocks epoch rotation.
         randomDelay(random, 50);
-        work.cancellation().throwIfCancelled();
+        work.cancellation().throwIfCanceled();
         transaction.commit();
       } catch (CancellationException e) {
         return Optional.of(WorkExit.retryBeforeEffect("canceled"));
@@ -203,7 +203,7 @@ record ErraticExecutor(
   public void onCompletion(DSLContext tx, Work<String, String> work) {
     tx.execute(
         "INSERT INTO app.completion VALUES (?, ?, ?, clock_timestamp())",
-        work.id(),
+        work.workId(),
         work.state().name().toLowerCase(Locale.ROOT),
         work.effect().name().toLowerCase(Locale.ROOT));
     faults.failOneIn(20);

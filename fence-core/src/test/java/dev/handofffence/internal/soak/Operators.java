@@ -46,7 +46,7 @@ final class Operators {
       }
     }
     for (ScopeView scope : Retries.retry(operator::scopes)) {
-      WorkFilter suspended = WorkFilter.byState(WorkState.SUSPENDED).withScope(scope.scope());
+      WorkFilter suspended = WorkFilter.byState(WorkState.SUSPENDED).scope(scope.scope());
       for (WorkView work : Retries.retry(() -> operator.list(suspended, 1_000))) {
         changed += resolve(operator, work) ? 1 : 0;
       }
@@ -57,7 +57,7 @@ final class Operators {
   /** Retries failed jobs, which causes another completion callback for each. */
   void retryFailed(String scope) {
     AuditInfo audit = audit("retry requested");
-    WorkFilter failed = WorkFilter.byState(WorkState.FAILED).withScope(scope);
+    WorkFilter failed = WorkFilter.byState(WorkState.FAILED).scope(scope);
     Retries.retry(() -> context.operator().retry(failed, audit));
   }
 
@@ -105,12 +105,12 @@ final class Operators {
   private static boolean applyCommand(
       WorkView work, BiFunction<WorkFilter, AuditInfo, CommandResult> command) {
     AuditInfo audit = audit("decision");
-    WorkFilter atRevision = filterFor(work).withRevision(work.revision());
+    WorkFilter atRevision = filterFor(work).revision(work.revision());
     return Retries.retry(() -> command.apply(atRevision, audit)).changed() > 0;
   }
 
   private static WorkFilter filterFor(WorkView work) {
-    return WorkFilter.byId(work.workId()).withScope(work.scope());
+    return WorkFilter.byId(work.workId()).scope(work.scope());
   }
 
   /**

@@ -105,7 +105,7 @@ final class SoakContext implements AutoCloseable {
   boolean cancel(WorkFilter work, AuditInfo audit) {
     boolean isCanceled = operator().cancel(work, audit).changed() > 0;
     operator()
-        .list(work.withState(WorkState.CANCELED), 1)
+        .list(work.state(WorkState.CANCELED), 1)
         .forEach(w -> observations.canceled(w.workId()));
     return isCanceled;
   }

@@ -251,18 +251,18 @@ final class PlanWorkload {
   private void evidence() throws SQLException {
     send(
         work -> {
-          queue.complete(CHARGE, work.providerKey(), "early", Evidence.applied("paid"));
+          queue.reportOutcome(CHARGE, work.providerKey(), "early", Evidence.applied("paid"));
           return WorkExit.pending("early", DAY);
         });
     inBothTransactionModes(
         view -> {
           String key = send(work -> WorkExit.pending("first", DAY));
-          view.complete(
+          view.reportOutcome(
               CHARGE,
               view.find(CHARGE, key).orElseThrow().providerKey(),
               "first",
               Evidence.applied("paid"));
-          view.complete(
+          view.reportOutcome(
               CHARGE,
               view.find(CHARGE, key).orElseThrow().providerKey(),
               "second",
@@ -293,14 +293,14 @@ final class PlanWorkload {
   private void unmatchedEvidence() {
     String known = newKey();
     send(work -> WorkExit.pending(known, DAY));
-    queue.complete(CHARGE, known, Evidence.applied("paid"));
+    queue.reportOutcome(CHARGE, known, Evidence.applied("paid"));
 
     String early = newKey();
-    queue.complete(CHARGE, early, Evidence.applied("paid"));
+    queue.reportOutcome(CHARGE, early, Evidence.applied("paid"));
     send(work -> WorkExit.pending(early, DAY));
 
     String foreign = newKey();
-    queue.complete(CHARGE, UUID.randomUUID(), foreign, Evidence.applied("paid"));
+    queue.reportOutcome(CHARGE, UUID.randomUUID(), foreign, Evidence.applied("paid"));
     for (String recordedAt : List.of("now()", "now() - interval '8 days'")) {
       database.execute(
           "UPDATE durable.unmatched_outcome SET check_at = now(), recorded_at = %s WHERE reference = '%s'"
@@ -313,13 +313,13 @@ final class PlanWorkload {
   private void disputes() {
     String unsent = enqueue();
     UUID providerKey = queue.find(CHARGE, unsent).orElseThrow().providerKey();
-    queue.complete(CHARGE, providerKey, newKey(), Evidence.applied("paid"));
+    queue.reportOutcome(CHARGE, providerKey, newKey(), Evidence.applied("paid"));
     operator.resolve(byKey(unsent), Evidence.applied("paid"), AUDIT);
 
     String reference = newKey();
     String reversed = send(work -> WorkExit.succeeded("paid", reference));
     runDue();
-    queue.complete(CHARGE, reference, Evidence.rejected("returned"));
+    queue.reportOutcome(CHARGE, reference, Evidence.rejected("returned"));
     operator.resolve(byKey(reversed), Evidence.applied("paid"), AUDIT);
     operator.conflicts().forEach(conflict -> operator.acknowledge(conflict, AUDIT));
   }
@@ -334,8 +334,8 @@ final class PlanWorkload {
     send(work -> WorkExit.succeeded("paid", reference));
     Settlement report = Settlement.of(CHARGE.name(), start, start.plus(DAY)).inScope(SCOPE);
     SettlementAdmin settlements = operator.settlements();
-    settlements.reconcile(report, Stream.of(SettlementLine.applied(newKey())), AUDIT);
-    settlements.reconcile(report, Stream.of(SettlementLine.applied(reference)), AUDIT);
+    settlements.applyReport(report, Stream.of(SettlementLine.applied(newKey())), AUDIT);
+    settlements.applyReport(report, Stream.of(SettlementLine.applied(reference)), AUDIT);
     settlements.foreignOperations().forEach(each -> settlements.acknowledge(each, AUDIT));
     operator.exportHistory(Instant.EPOCH, Instant.EPOCH.plus(DAY), entry -> {});
   }
@@ -356,13 +356,13 @@ final class PlanWorkload {
 
     String scope = newKey();
     queue.scope(scope).enqueueAndCommit(CHARGE.request("order", ""));
-    operator.dryRun().retry(WorkFilter.all().withScope(scope), AUDIT);
+    operator.dryRun().retry(WorkFilter.all().scope(scope), AUDIT);
     operator.markScopeMoved(scope, AUDIT);
     operator.unmarkScopeMoved(scope, AUDIT);
     operator.dryRun().disableScope(scope, AUDIT);
     operator.disableScope(scope, AUDIT);
-    operator.cancel(WorkFilter.all().withScope(scope), AUDIT);
-    store.eraseScope(scope, "anna", "test");
+    operator.cancel(WorkFilter.all().scope(scope), AUDIT);
+    store.eraseScope(scope, AuditInfo.reason("test").actor("anna"));
   }
 
   private void orderingKeys() throws SQLException {
@@ -389,23 +389,23 @@ final class PlanWorkload {
     // With this many scopes, a search without a scope uses other statements.
     database.execute(
         "INSERT INTO durable.scope (scope_key, scope_id) SELECT durable.scope_key('empty-' || n), 'empty-' || n FROM generate_series(1, 100) n ON CONFLICT DO NOTHING");
-    for (WorkFilter all : List.of(WorkFilter.all(), WorkFilter.all().withScope(SCOPE))) {
+    for (WorkFilter all : List.of(WorkFilter.all(), WorkFilter.all().scope(SCOPE))) {
       for (WorkState state : WorkState.values()) {
-        operator.search(all.withState(state), 1, null);
+        operator.search(all.state(state), 1, null);
       }
       WorkView newest = operator.list(all, 1).get(0);
-      operator.list(all.withId(newest.workId()), 1);
-      operator.list(all.withKey(newest.key()), 1);
-      operator.list(all.withKeyPrefix("order-00"), 1);
-      operator.list(all.withEffect(Effect.UNKNOWN), 1);
-      operator.list(all.withStatus(WorkStatus.RETRYING), 1);
+      operator.list(all.workId(newest.workId()), 1);
+      operator.list(all.key(newest.key()), 1);
+      operator.list(all.keyPrefix("order-00"), 1);
+      operator.list(all.effect(Effect.UNKNOWN), 1);
+      operator.list(all.status(WorkStatus.RETRYING), 1);
     }
     String customer = newKey();
     queue.enqueueAndCommit(BACKLOG.request(newKey(), "").label("customer", customer));
-    operator.descriptions(operator.list(WorkFilter.all().withLabel("customer", customer), 1));
-    operator.list(WorkFilter.all().withReference("a"), 1);
-    operator.list(WorkFilter.all().withScope(SCOPE).withLabel("customer", customer), 1);
-    operator.list(WorkFilter.all().withScope(SCOPE).withReference("a"), 1);
+    operator.descriptions(operator.list(WorkFilter.all().label("customer", customer), 1));
+    operator.list(WorkFilter.all().reference("a"), 1);
+    operator.list(WorkFilter.all().scope(SCOPE).label("customer", customer), 1);
+    operator.list(WorkFilter.all().scope(SCOPE).reference("a"), 1);
     operator.counts();
     operator.scopes();
     operator.statistics(WorkStatistics.Period.HOUR);
@@ -478,7 +478,7 @@ final class PlanWorkload {
     Callable<Boolean> renewed = () -> recorder.hasRecorded("RenewSql.RENEW");
     Body<String, String> slow =
         work -> {
-          await().atMost(TIMEOUT).until(() -> renewed.call() || work.cancellation().isCancelled());
+          await().atMost(TIMEOUT).until(() -> renewed.call() || work.cancellation().isCanceled());
           return renewed.call() ? PAID : WorkExit.retryBeforeEffect("lease_lost");
         };
     try (Worker worker = worker(Body.executor(contract, slow)).start()) {
@@ -501,7 +501,7 @@ final class PlanWorkload {
     runDue();
     send(
         work -> {
-          change(work.id(), "failover_no = 0");
+          change(work.workId(), "failover_no = 0");
           runDue();
           return PAID;
         });
@@ -510,7 +510,7 @@ final class PlanWorkload {
   }
 
   private void retention() {
-    store.eraseWork(SCOPE, CHARGE.name(), send(work -> PAID), "anna", "test");
+    store.eraseWork(SCOPE, CHARGE.name(), send(work -> PAID), AuditInfo.reason("test").actor("anna"));
     database.execute(
         """
      INSERT INTO durable.work (scope_key, work_id, contract_key, contract_name, idempotency_key, fingerprint, payload, final_state, effect, enqueued_at, finished_at)
@@ -521,8 +521,8 @@ final class PlanWorkload {
   }
 
   private void workStore() {
-    store.detectSnapshots(false, "olga", "test");
-    store.declareSynchronousReplication(false, "olga", "test");
+    store.detectSnapshots(false, AuditInfo.reason("test").actor("olga"));
+    store.declareSynchronousReplication(false, AuditInfo.reason("test").actor("olga"));
     store.diagnose(DAY);
     database.execute(
         "INSERT INTO durable.failover (failover_id, lost_after, detected_at, kind, lossless) VALUES (2, now(), now(), 'promotion', false)");
@@ -535,7 +535,7 @@ final class PlanWorkload {
     operator.failovers().confirmNoDataLoss(2, AUDIT);
     queue.cancel(CHARGE, repeated);
     database.execute("DELETE FROM durable.failover WHERE failover_id = 2");
-    store.rotateEpoch("anna", "test");
+    store.rotateEpoch(AuditInfo.reason("test").actor("anna"));
     database.executeWithoutTriggers(
         """
         DELETE FROM durable.epoch WHERE epoch_no > 1; UPDATE durable.store SET epoch_no = 1, active_epoch = '%s';
@@ -587,7 +587,7 @@ final class PlanWorkload {
   }
 
   private void expireLease(WorkContext<?, ?> work) {
-    change(work.id(), "lease_expires_at = now()");
+    change(work.workId(), "lease_expires_at = now()");
   }
 
   /** Deletes a running job to simulate data loss in a failover. */
@@ -595,7 +595,7 @@ final class PlanWorkload {
     for (String table : List.of("handoff", "permit", "dispatch", "work")) {
       database.executeWithoutTriggers(
           "DELETE FROM durable.%s WHERE scope_key = durable.scope_key('%s') AND work_id = '%s'"
-              .formatted(table, SCOPE, work.id()));
+              .formatted(table, SCOPE, work.workId()));
     }
   }
 
@@ -610,7 +610,7 @@ final class PlanWorkload {
   }
 
   private static WorkFilter byKey(String key) {
-    return WorkFilter.byKey(key).withScope(SCOPE);
+    return WorkFilter.byKey(key).scope(SCOPE);
   }
 
   private final class ChargeExecutor

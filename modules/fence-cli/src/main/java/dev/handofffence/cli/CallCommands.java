@@ -40,7 +40,7 @@ final class CallCommands {
                   rows.add(
                       call.work().key(),
                       call.work().scope(),
-                      call.work().contractName(),
+                      call.work().contract(),
                       call.source(),
                       call.calls(),
                       call.dueAt(),

@@ -54,7 +54,7 @@ final class ConflictCommands {
         rows.add(
             work.key(),
             work.scope(),
-            work.contractName(),
+            work.contract(),
             work.status(),
             work.effect(),
             conflict.kind(),

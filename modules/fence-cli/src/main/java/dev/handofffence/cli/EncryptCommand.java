@@ -36,7 +36,7 @@ final class EncryptCommand extends StoreCommand {
         && !confirmation.confirm(this, question())) {
       return ExitCode.USAGE;
     }
-    long found = store.encrypt(keys, audit.actor(), audit.reason);
+    long found = store.encrypt(keys, audit.toAuditInfo());
     Rows.of("keyId", "found")
         .add(Integer.toUnsignedLong(keys.keyId()), found)
         .printOne(out(), asJson);

@@ -44,7 +44,7 @@ final class EpochCommands {
 
     @Override
     public Integer call() throws SQLException {
-      UUID epoch = WorkStore.of(SchemaOwner.of(database)).rotateEpoch(audit.actor(), audit.reason);
+      UUID epoch = WorkStore.of(SchemaOwner.of(database)).rotateEpoch(audit.toAuditInfo());
       Rows.of("epoch").add(epoch).printOne(out(), asJson);
       err().println("Epoch rotated. Restart all processes, then run fence failover show.");
       return ExitCode.OK;

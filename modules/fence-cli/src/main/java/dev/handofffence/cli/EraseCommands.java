@@ -44,7 +44,7 @@ final class EraseCommands {
     @Override
     public Integer call() {
       if (!WorkStore.of(database.dataSource())
-          .eraseWork(scope, contract, key, audit.actor(), audit.reason)) {
+          .eraseWork(scope, contract, key, audit.toAuditInfo())) {
         err().println("No job has this key. Check --scope and --contract.");
         return ExitCode.NO_MATCH;
       }
@@ -68,7 +68,7 @@ final class EraseCommands {
     @Override
     public Integer call() {
       long erased =
-          WorkStore.of(database.dataSource()).eraseScope(scope, audit.actor(), audit.reason);
+          WorkStore.of(database.dataSource()).eraseScope(scope, audit.toAuditInfo());
       Rows.of("erased").add(erased).printOne(out(), asJson);
       return ExitCode.OK;
     }

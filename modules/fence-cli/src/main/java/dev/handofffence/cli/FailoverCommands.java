@@ -64,8 +64,8 @@ final class FailoverCommands {
             failover.id(),
             failover.detectedAt(),
             failover.kind(),
-            failover.sendsIntact(),
-            failover.lossless(),
+            failover.hasIntactSends(),
+            failover.isLossless(),
             ambiguous.getOrDefault(failover.id(), 0L),
             failover.acknowledgedAt().orElse(null),
             failover.actor().orElse(null),
@@ -216,9 +216,9 @@ final class FailoverCommands {
       }
       WorkStore store = WorkStore.of(SchemaOwner.of(database));
       Optional.ofNullable(synchronous)
-          .ifPresent(on -> store.declareSynchronousReplication(on, audit.actor(), audit.reason));
+          .ifPresent(on -> store.declareSynchronousReplication(on, audit.toAuditInfo()));
       Optional.ofNullable(detectSnapshots)
-          .ifPresent(on -> store.detectSnapshots(on, audit.actor(), audit.reason));
+          .ifPresent(on -> store.detectSnapshots(on, audit.toAuditInfo()));
       err().println("The settings apply to future failovers. Run fence doctor to check them.");
       return ExitCode.OK;
     }

@@ -114,14 +114,14 @@ final class FilterOptions {
    */
   WorkFilter filter(WorkOperator operator) {
     WorkFilter filter = WorkFilter.all();
-    filter = scope == null ? filter : filter.withScope(scope);
-    filter = state == null ? filter : filter.withStatus(state);
-    filter = effect == null ? filter : filter.withEffect(effect);
-    filter = keyPrefix == null ? filter : filter.withKeyPrefix(keyPrefix);
-    filter = contract == null ? filter : filter.withContract(contract);
-    filter = code == null ? filter : filter.withCode(code);
+    filter = scope == null ? filter : filter.scope(scope);
+    filter = state == null ? filter : filter.status(state);
+    filter = effect == null ? filter : filter.effect(effect);
+    filter = keyPrefix == null ? filter : filter.keyPrefix(keyPrefix);
+    filter = contract == null ? filter : filter.contract(contract);
+    filter = code == null ? filter : filter.code(code);
     filter = since == null ? filter : filter.changedSince(since);
-    filter = reference == null ? filter : filter.withReference(reference);
+    filter = reference == null ? filter : filter.reference(reference);
     for (String label : labels == null ? List.<String>of() : labels) {
       filter = withLabel(filter, label);
     }
@@ -130,9 +130,9 @@ final class FilterOptions {
     }
     UUID id = parseUuid(key);
     if (id != null && !operator.list(WorkFilter.byId(id), 1).isEmpty()) {
-      return filter.withId(id);
+      return filter.workId(id);
     }
-    return filter.withKey(key);
+    return filter.key(key);
   }
 
   /** Refuses a label that would replace an earlier one, because that would select more jobs. */
@@ -144,8 +144,8 @@ final class FilterOptions {
       throw new FenceException(Problem.INVALID_REQUEST, "each --label must have a different name");
     }
     return label.matches()
-        ? filter.withLabel(label.group(1), label.group(2))
-        : filter.withLabelValue(text);
+        ? filter.label(label.group(1), label.group(2))
+        : filter.labelValue(text);
   }
 
   private static @Nullable UUID parseUuid(String text) {

@@ -55,7 +55,7 @@ final class FlowCommands {
             each.name(),
             each.target().scope(),
             each.limit(),
-            each.overridden(),
+            each.isOverridden(),
             each.running(),
             each.waiting().map(FlowCommands::reason),
             each.waiting().flatMap(FlowWait::until),

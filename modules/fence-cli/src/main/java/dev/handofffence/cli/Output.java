@@ -90,7 +90,7 @@ final class Output {
       rows.add(
           work.key(),
           work.scope(),
-          work.contractName(),
+          work.contract(),
           work.status(),
           work.effect(),
           work.code(),
@@ -132,7 +132,7 @@ final class Output {
     } else if (work.state() != WorkState.FAILED || work.cancelRequestedAt().isPresent()) {
       return null;
     }
-    return work.rejected()
+    return work.isRejected()
         ? "the provider rejected the request; to try again, enqueue a job with a new key"
         : "fix the cause, then run: " + retry(work);
   }

@@ -71,7 +71,7 @@ final class ReconcileCommand extends StoreCommand {
     Settlement allScopes = Settlement.of(contracts, period.from, period.to);
     Settlement settlement = scope == null ? allScopes : allScopes.inScope(scope);
     return SettlementFile.read(
-        file, lines -> operator.settlements().reconcile(settlement, lines, audit.toAuditInfo()));
+        file, lines -> operator.settlements().applyReport(settlement, lines, audit.toAuditInfo()));
   }
 
   private static String summary(SettlementResult result, boolean isDryRun) {

@@ -87,7 +87,7 @@ final class RetentionCommand extends StoreCommand {
       RetentionResult result = store.purge(policy, PROGRESS_INTERVAL);
       removedJobs += result.removedWork();
       removedKeys += result.removedKeys();
-      complete = result.complete();
+      complete = result.isComplete();
       if (!complete) {
         err().printf("%,d removed so far%n", removedJobs);
       }

@@ -58,7 +58,7 @@ final class ScheduleCommands {
             schedule.name(),
             schedule.contract(),
             schedule.timing(),
-            schedule.declared(),
+            schedule.isDeclared(),
             schedule.status().name().toLowerCase(Locale.ROOT),
             schedule.nextRunAt(),
             schedule.lastRunAt(),

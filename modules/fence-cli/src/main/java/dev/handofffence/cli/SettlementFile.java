@@ -111,7 +111,7 @@ final class SettlementFile {
           status.equals("applied")
               ? SettlementLine.applied(reference)
               : SettlementLine.rejected(reference, code.isEmpty() ? status : code);
-      return key.map(line::withProviderKey).orElse(line);
+      return key.map(line::providerKey).orElse(line);
     } catch (FenceException e) {
       throw malformed(number, "reference must have 1 to 255 printable characters");
     }

@@ -100,7 +100,7 @@ final class StatsCommand extends StoreCommand {
     for (ErrorGroup group : statistics.errors()) {
       rows.add(
           group.contract(),
-          group.declined() ? "no effect" : "error",
+          group.isDeclined() ? "no effect" : "error",
           group.code(),
           group.exceptionClass(),
           group.attempts(),

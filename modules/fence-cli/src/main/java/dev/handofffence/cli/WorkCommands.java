@@ -175,7 +175,7 @@ final class WorkCommands {
           showsResult ? result(content) : null,
           work.workId(),
           work.scope(),
-          work.contractName() + "/" + work.contractVersion(),
+          work.contract() + "/" + work.contractVersion(),
           work.orderingKey(),
           work.providerSafety(),
           work.code(),
@@ -227,7 +227,7 @@ final class WorkCommands {
           rows.add(
               work.key(),
               work.scope(),
-              work.contractName(),
+              work.contract(),
               error.recordedAt(),
               error.source(),
               error.number(),
@@ -257,7 +257,7 @@ final class WorkCommands {
               "%s  %s  %s  %s  %s %d%n",
               Rows.escape(work.key()),
               Rows.escape(work.scope()),
-              Rows.escape(work.contractName()),
+              Rows.escape(work.contract()),
               Times.text(error.recordedAt()),
               error.source(),
               error.number());
@@ -303,7 +303,7 @@ final class WorkCommands {
     @Override
     void printNotes(WorkOperator operator, WorkFilter filter) {
       if (filter.namesJobs()) { // the preview of a bulk command shows each status
-        for (WorkView job : operator.list(filter.withStatus(WorkStatus.BLOCKED), MAX_ROWS)) {
+        for (WorkView job : operator.list(filter.status(WorkStatus.BLOCKED), MAX_ROWS)) {
           err()
               .printf(
                   "%s still waits for an earlier job with its ordering key. See fence work show.%n",
@@ -413,7 +413,7 @@ final class WorkCommands {
         throw usageError("--reference requires --applied or --rejected.");
       }
       Evidence<String> evidence = evidence();
-      return reference == null ? evidence : evidence.withReference(reference);
+      return reference == null ? evidence : evidence.reference(reference);
     }
 
     private Evidence<String> evidence() {

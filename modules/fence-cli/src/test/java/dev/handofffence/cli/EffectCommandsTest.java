@@ -131,7 +131,7 @@ class EffectCommandsTest {
     assertThat(change("resolve lost-1 --applied --result ok --reference ch_1").exit()).isZero();
 
     assertThat(shell.fence("work", "show", "lost-1").out()).containsPattern("reference +ch_1");
-    assertThat(queue.complete(CHARGE, job("lost-1").providerKey(), "ch_2", Evidence.applied("ok")))
+    assertThat(queue.reportOutcome(CHARGE, job("lost-1").providerKey(), "ch_2", Evidence.applied("ok")))
         .isEqualTo(OutcomeStatus.CONFLICT);
     assertThat(shell.fence("conflicts", "list").out()).contains("DUPLICATE_EFFECT");
   }
@@ -139,7 +139,7 @@ class EffectCommandsTest {
   @Test
   void finishedJobWithAnUnknownEffect_isResolvedAndKeepsItsState() {
     run("disputed", WorkExit.succeeded("ok", "ch_1"));
-    queue.complete(CHARGE, "ch_1", Evidence.rejected("reversed"));
+    queue.reportOutcome(CHARGE, "ch_1", Evidence.rejected("reversed"));
 
     assertThat(listed("unknown")).singleElement().asString().startsWith("disputed");
     assertThat(shell.fence("work", "show", "disputed").out()).contains("fence work resolve");

@@ -89,7 +89,7 @@ class MigratedSchemaGeneratorTest {
                             .withName("org.jooq.meta.postgres.PostgresDatabase")
                             .withProperties(
                                 new Property()
-                                    .withKey("flyway.placeholders.owner")
+                                    .key("flyway.placeholders.owner")
                                     .withValue("shop"))
                             .withInputSchema("public"))
                     .withGenerate(new Generate().withSources(false))

@@ -78,7 +78,7 @@ record ActionInput(Map<String, String> fields) {
   }
 
   private Evidence<String> withReference(Evidence<String> evidence) {
-    return Optional.ofNullable(fields.get(REFERENCE)).map(evidence::withReference).orElse(evidence);
+    return Optional.ofNullable(fields.get(REFERENCE)).map(evidence::reference).orElse(evidence);
   }
 
   /**

@@ -60,7 +60,7 @@ public final class ConsoleRequest {
    * @param headers the first value of each header; copied, with the names in lowercase
    * @return a copy of this request
    */
-  public ConsoleRequest withHeaders(Map<String, String> headers) {
+  public ConsoleRequest headers(Map<String, String> headers) {
     return new ConsoleRequest(method, basePath, path, headers, parameters, formFields, user);
   }
 
@@ -70,7 +70,7 @@ public final class ConsoleRequest {
    * @param parameters the first decoded value of each parameter; copied
    * @return a copy of this request
    */
-  public ConsoleRequest withParameters(Map<String, String> parameters) {
+  public ConsoleRequest parameters(Map<String, String> parameters) {
     return new ConsoleRequest(method, basePath, path, headers, parameters, formFields, user);
   }
 
@@ -80,7 +80,7 @@ public final class ConsoleRequest {
    * @param formFields the fields, such as the server's CSRF token; copied
    * @return a copy of this request
    */
-  public ConsoleRequest withFormFields(Map<String, String> formFields) {
+  public ConsoleRequest formFields(Map<String, String> formFields) {
     return new ConsoleRequest(method, basePath, path, headers, parameters, formFields, user);
   }
 

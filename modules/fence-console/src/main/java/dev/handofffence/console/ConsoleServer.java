@@ -146,8 +146,8 @@ public final class ConsoleServer implements AutoCloseable {
                 basePath,
                 uri.getPath().substring(basePath.length()),
                 user.get())
-            .withHeaders(headers)
-            .withParameters(parameters);
+            .headers(headers)
+            .parameters(parameters);
     send(exchange, threads.handle(() -> console.handle(request)));
   }
 

@@ -51,7 +51,7 @@ final class FailingCallsPage implements Submission {
     List<FailingCall> calls =
         context
             .operator()
-            .failingCalls(WorkFilter.byId(work.workId()).withScope(work.scope()), MAX_ROWS);
+            .failingCalls(WorkFilter.byId(work.workId()).scope(work.scope()), MAX_ROWS);
     return calls.isEmpty()
         ? Html.EMPTY
         : section(new SearchCriteria(Map.of(SearchCriteria.KEY, work.workId().toString())), calls);
@@ -81,7 +81,7 @@ final class FailingCallsPage implements Submission {
   private List<Object> row(FailingCall call) {
     return List.of(
         context.link(call.work()),
-        call.work().contractName(),
+        call.work().contract(),
         Labels.source(call.source()),
         call.exceptionClass().map(name -> Labels.code(name.substring(name.lastIndexOf('.') + 1))),
         call.calls(),

@@ -60,13 +60,13 @@ final class FailoverSection implements Submission {
   }
 
   private static String dataLoss(FailoverView failover) {
-    if (failover.lossless()) {
+    if (failover.isLossless()) {
       return "None";
     }
     boolean isCertain =
         failover.workers().stream()
             .anyMatch(each -> each.answer() == FailoverView.Answer.CONTRADICTS);
-    return (isCertain ? "Certain" : "Possible") + (failover.sendsIntact() ? ", but no send" : "");
+    return (isCertain ? "Certain" : "Possible") + (failover.hasIntactSends() ? ", but no send" : "");
   }
 
   private Html form(FailoverView failover) {

@@ -22,7 +22,7 @@ record JobsPreview(PageContext context, CommandResult dryRun) {
     List<WorkView> shown =
         all.stream()
             .limit(MAX_ROWS)
-            .map(job -> WorkFilter.byId(job.workId()).withScope(job.scope()))
+            .map(job -> WorkFilter.byId(job.workId()).scope(job.scope()))
             .flatMap(filter -> context.operator().list(filter, 1).stream())
             .toList();
     return Html.of(
@@ -75,7 +75,7 @@ record JobsPreview(PageContext context, CommandResult dryRun) {
                 job ->
                     List.<Object>of(
                         Html.of("{}{}", context.link(job), Labels.scope(job.scope(), showsScopes)),
-                        job.contractName(),
+                        job.contract(),
                         Labels.status(job.status()),
                         Labels.effect(job.effect()),
                         Html.of(

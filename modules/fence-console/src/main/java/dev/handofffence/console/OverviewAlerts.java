@@ -38,7 +38,7 @@ final class OverviewAlerts {
           "Review conflicts");
     }
     if (operator.failovers().list().stream()
-        .anyMatch(each -> !each.lossless() && each.acknowledgedAt().isEmpty())) {
+        .anyMatch(each -> !each.isLossless() && each.acknowledgedAt().isEmpty())) {
       add(
           "bad",
           "A database failover or restore may have lost data.",

@@ -185,7 +185,7 @@ final class ProvidersPage implements Submission {
         String.join(", ", provider.contracts()),
         failures(provider, counts).orElseGet(() -> state(provider)),
         provider.running(),
-        provider.limit() + (provider.overridden() ? " (override)" : ""));
+        provider.limit() + (provider.isOverridden() ? " (override)" : ""));
   }
 
   private Html resumeSection(FlowTarget target, Html explanation) {
@@ -251,7 +251,7 @@ final class ProvidersPage implements Submission {
                 fields,
                 List.of(
                     Html.button("limit", "Set limit"),
-                    providers.stream().anyMatch(ProviderView::overridden)
+                    providers.stream().anyMatch(ProviderView::isOverridden)
                         ? Html.button("reset", "Remove override")
                         : Html.EMPTY))));
   }

@@ -195,7 +195,7 @@ final class SchedulesPage implements Submission {
         .map(
             id ->
                 operator
-                    .descriptions(operator.list(WorkFilter.byId(id).withScope(schedule.scope()), 1))
+                    .descriptions(operator.list(WorkFilter.byId(id).scope(schedule.scope()), 1))
                     .get(id));
   }
 

@@ -148,12 +148,12 @@ record SearchCriteria(Map<String, String> fields) {
       filter =
           switch (field.getKey()) {
             case LABEL -> byLabel(context, filter, value);
-            case REFERENCE -> filter.withReference(value);
-            case SCOPE -> filter.withScope(value);
-            case STATE -> filter.withStatus(parse(STATE, WorkStatus.values(), value));
-            case EFFECT -> filter.withEffect(parse(EFFECT, Effect.values(), value));
-            case CONTRACT -> filter.withContract(value);
-            case CODE -> filter.withCode(value);
+            case REFERENCE -> filter.reference(value);
+            case SCOPE -> filter.scope(value);
+            case STATE -> filter.status(parse(STATE, WorkStatus.values(), value));
+            case EFFECT -> filter.effect(parse(EFFECT, Effect.values(), value));
+            case CONTRACT -> filter.contract(value);
+            case CODE -> filter.code(value);
             case SINCE -> filter.changedSince(Instant.now().minus(period(value)));
             default -> byText(context, filter, value);
           };
@@ -190,31 +190,31 @@ record SearchCriteria(Map<String, String> fields) {
     }
     Matcher label = NAMED_LABEL.matcher(text);
     return label.matches()
-        ? filter.withLabel(label.group(1), label.group(2))
-        : filter.withLabelValue(text);
+        ? filter.label(label.group(1), label.group(2))
+        : filter.labelValue(text);
   }
 
   private static WorkFilter byText(PageContext context, WorkFilter filter, String value) {
     if (value.length() > 1 && value.endsWith("*")) {
-      return filter.withKeyPrefix(value.substring(0, value.length() - 1));
+      return filter.keyPrefix(value.substring(0, value.length() - 1));
     }
     WorkOperator operator = context.operator();
     try {
       UUID id = UUID.fromString(value);
       if (!operator.list(WorkFilter.byId(id), 1).isEmpty()) {
-        return filter.withId(id);
+        return filter.workId(id);
       }
     } catch (IllegalArgumentException e) {
       // Not a UUID, so it is a key.
     }
     if (!operator.list(WorkFilter.byKey(value), 1).isEmpty()) {
-      return filter.withKey(value);
-    } else if (!operator.list(WorkFilter.all().withReference(value), 1).isEmpty()) {
-      return filter.withReference(value);
+      return filter.key(value);
+    } else if (!operator.list(WorkFilter.all().reference(value), 1).isEmpty()) {
+      return filter.reference(value);
     } else if (context.readsPayloads() && isLabel(operator, value)) {
-      return filter.withLabelValue(value);
+      return filter.labelValue(value);
     }
-    return filter.withKeyPrefix(value);
+    return filter.keyPrefix(value);
   }
 
   /**
@@ -222,10 +222,10 @@ record SearchCriteria(Map<String, String> fields) {
    */
   private static boolean isLabel(WorkOperator operator, String value) {
     try {
-      return !operator.list(WorkFilter.all().withLabelValue(value), 1).isEmpty();
+      return !operator.list(WorkFilter.all().labelValue(value), 1).isEmpty();
     } catch (FenceException e) {
       if (e.problem() != Problem.ENCRYPTION_KEY_MISSING
-          || operator.list(WorkFilter.all().withKeyPrefix(value), 1).isEmpty()) {
+          || operator.list(WorkFilter.all().keyPrefix(value), 1).isEmpty()) {
         throw e;
       }
       return false;

@@ -257,7 +257,7 @@ final class SearchPage {
     Optional<FlowWait> wait =
         work.state() == WorkState.READY
             ? waits.computeIfAbsent(
-                List.of(work.contractName(), work.scope()),
+                List.of(work.contract(), work.scope()),
                 key -> context.operator().flow().waiting(work))
             : Optional.empty();
     return Html.of(
@@ -273,7 +273,7 @@ final class SearchPage {
             context.canOperate() ? BulkActionPage.checkbox(work) : Html.EMPTY,
             context.link(work),
             Labels.scope(work.scope(), showsScopes)),
-        work.contractName(),
+        work.contract(),
         Labels.status(work.status()),
         Labels.effect(work.effect()),
         Html.of(

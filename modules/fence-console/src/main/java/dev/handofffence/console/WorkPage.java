@@ -100,7 +100,7 @@ final class WorkPage implements Submission {
             choices(work),
             Layout.section("Details", detailList(work)),
             stored.map(each -> decryptionError(each).orElseGet(() -> content(each))));
-    return context.page(status, "/work", work.contractName() + " " + work.key(), content);
+    return context.page(status, "/work", work.contract() + " " + work.key(), content);
   }
 
   /** Renders the description, and each label as a link to the jobs that share it. */
@@ -137,7 +137,7 @@ final class WorkPage implements Submission {
                 job ->
                     List.<Object>of(
                         job.workId().equals(work.workId()) ? "This job" : context.link(job),
-                        job.contractName(),
+                        job.contract(),
                         Labels.status(job.status()),
                         Labels.effect(job.effect())))
             .toList();
@@ -269,7 +269,7 @@ final class WorkPage implements Submission {
           ActionInput.checkbox(
               ActionInput.INCLUDE_CANCELED, "Retry although the job was canceled"));
     }
-    if (work.rejected()) {
+    if (work.isRejected()) {
       options.add(
           ActionInput.checkbox(
               ActionInput.INCLUDE_REJECTED, "Retry although the provider rejected the job"));
@@ -415,7 +415,7 @@ final class WorkPage implements Submission {
   private CommandResult apply(Action action, WorkOperator operator, AuditInfo audit) {
     WorkFilter job =
         WorkFilter.byId(UUID.fromString(id()))
-            .withRevision(Long.parseLong(context.field("revision")));
+            .revision(Long.parseLong(context.field("revision")));
     return action.execute(operator, job, ActionInput.forOneJob(context.request()), audit);
   }
 
@@ -443,7 +443,7 @@ final class WorkPage implements Submission {
     if (context.showsScopes()) {
       add(entries, "Scope", work.scope());
     }
-    add(entries, "Job type", work.contractName() + ", version " + work.contractVersion());
+    add(entries, "Job type", work.contract() + ", version " + work.contractVersion());
     add(entries, "ID", work.workId());
 
     add(entries, "Attempts", Labels.attempts(work));

@@ -4,6 +4,7 @@ import static dev.handofffence.WorkExit.ambiguous;
 import static dev.handofffence.WorkExit.failedWithoutEffect;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
@@ -164,7 +165,7 @@ final class ConsoleFixture implements AutoCloseable {
 
   /** Rotates the epoch, as after a restore. */
   void rotateEpoch() {
-    WorkStore.of(server.superuser(database)).rotateEpoch("olga", "restored the backup");
+    WorkStore.of(server.superuser(database)).rotateEpoch(AuditInfo.reason("restored the backup").actor("olga"));
   }
 
   WorkQueue queue() {

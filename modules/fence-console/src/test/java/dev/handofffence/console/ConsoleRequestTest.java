@@ -14,9 +14,9 @@ class ConsoleRequestTest {
   void request_keepsItsFieldsAndPrintsNoCredentials() {
     ConsoleRequest request =
         ConsoleRequest.of("POST", "/admin", "/work", ConsoleUser.viewer("anna"))
-            .withHeaders(Map.of("Cookie", "session"))
-            .withParameters(Map.of("key", "order-1"))
-            .withFormFields(Map.of("_csrf", "token"));
+            .headers(Map.of("Cookie", "session"))
+            .parameters(Map.of("key", "order-1"))
+            .formFields(Map.of("_csrf", "token"));
 
     assertThat(request.headers()).isEqualTo(Map.of("cookie", "session"));
     assertThat(request.parameters()).isEqualTo(Map.of("key", "order-1"));
@@ -49,8 +49,8 @@ class ConsoleRequestTest {
         ConsoleRequest.of("GET", "", "/", ConsoleUser.viewer("olga")),
         ConsoleRequest.of(
             "GET", "", "/", ConsoleUser.of("anna", Set.of(ConsoleUser.Permission.OPERATE))),
-        request.withHeaders(Map.of("a", "b")),
-        request.withParameters(Map.of("a", "b")),
-        request.withFormFields(Map.of("a", "b")));
+        request.headers(Map.of("a", "b")),
+        request.parameters(Map.of("a", "b")),
+        request.formFields(Map.of("a", "b")));
   }
 }

@@ -106,7 +106,7 @@ class EffectActionsTest {
     assertThat(job("order-1").reference()).contains("ch_1");
     console
         .queue()
-        .complete(CHARGE, job("order-1").providerKey(), "ch_1", Evidence.rejected("reversed"));
+        .reportOutcome(CHARGE, job("order-1").providerKey(), "ch_1", Evidence.rejected("reversed"));
 
     assertThat(console.get("anna", "/attention").body())
         .contains("Finished with an unknown effect", "state=succeeded&amp;effect=unknown");

@@ -103,7 +103,7 @@ class EveryActionInBrowserTest {
         .overrideLimit(FlowTarget.ofProvider(CHARGE.name()), Limit.concurrency(1), AUDIT);
     operator
         .settlements()
-        .reconcile(
+        .applyReport(
             Settlement.of(CHARGE.name(), Instant.EPOCH, Instant.EPOCH.plusSeconds(1)),
             Stream.of(SettlementLine.applied("ch_foreign")),
             AUDIT);

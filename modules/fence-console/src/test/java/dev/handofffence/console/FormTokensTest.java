@@ -25,7 +25,7 @@ class FormTokensTest {
         .matcher(tokens.fields(anna, "work 1").markup())
         .results()
         .forEach(field -> form.put(field.group(1), field.group(2)));
-    ConsoleRequest request = ConsoleRequest.of("POST", "", "/work/1", anna).withParameters(form);
+    ConsoleRequest request = ConsoleRequest.of("POST", "", "/work/1", anna).parameters(form);
 
     now = now.plus(Duration.ofHours(11));
     assertThat(tokens.isValid(request, "work 1")).isTrue();

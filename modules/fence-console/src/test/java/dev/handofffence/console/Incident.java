@@ -41,7 +41,7 @@ final class Incident
     queue.enqueueAndCommit(PAYOUT.request("payout-recent-decline", "declined"));
     worker.runOnce(6, Duration.ofMinutes(5));
     // The provider rejected payout-conflict above, so reporting it as applied creates a conflict.
-    queue.complete(
+    queue.reportOutcome(
         PAYOUT,
         queue.find(PAYOUT, "payout-conflict").orElseThrow().providerKey(),
         "po_82",

@@ -28,10 +28,10 @@ class SettlementConflictsTest {
         fixture.queue().find(ConsoleFixture.CHARGE, "order-twice").orElseThrow().providerKey();
     WorkOperator.of(PostgresServer.shared().superuser(fixture.database))
         .settlements()
-        .reconcile(
+        .applyReport(
             Settlement.of("charge-card", Instant.EPOCH, Instant.parse("9999-01-01T00:00:00Z")),
             Stream.of(
-                SettlementLine.applied("ch_3").withProviderKey(key),
+                SettlementLine.applied("ch_3").providerKey(key),
                 SettlementLine.applied("<ch 4>")),
             AuditInfo.reason("daily report"));
 

@@ -50,6 +50,6 @@ final class BankJob {
             .body(Transfer[].class);
     return found.length == 0
         ? Evidence.notFound()
-        : Evidence.applied(found[0].id()).withReference(found[0].id());
+        : Evidence.applied(found[0].id()).reference(found[0].id());
   }
 }

@@ -38,7 +38,7 @@ import org.postgresql.PGConnection;
  *
  * <pre>{@code
  * WorkQueue.builder(dataSource)
- *     .transactions(JtaTransactions.of(transactionManager, dataSource).withJpa(entityManager))
+ *     .transactions(JtaTransactions.of(transactionManager, dataSource).jpa(entityManager))
  *     .build();
  * }</pre>
  *
@@ -80,7 +80,7 @@ public final class JtaTransactions implements TransactionRunner {
    * @param entityManager a transaction-scoped entity manager, as the container injects it
    * @return a new runner
    */
-  public JtaTransactions withJpa(EntityManager entityManager) {
+  public JtaTransactions jpa(EntityManager entityManager) {
     Objects.requireNonNull(entityManager, "entityManager");
     return new JtaTransactions(
         manager,

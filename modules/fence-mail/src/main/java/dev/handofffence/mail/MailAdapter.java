@@ -50,7 +50,7 @@ record MailAdapter<P>(MailServer server, MailServer.Composer<P> composer)
     } catch (AddressException e) {
       return WorkExit.failedWithoutEffect("invalid_address");
     } catch (JobMessage.UnencodableException e) {
-      LOG.log(System.Logger.Level.WARNING, "Job {0}: {1}", work.id(), e.getMessage());
+      LOG.log(System.Logger.Level.WARNING, "Job {0}: {1}", work.workId(), e.getMessage());
       return WorkExit.failedWithoutEffect("unencodable_text");
     }
     if (recipients == null || recipients.length == 0) {

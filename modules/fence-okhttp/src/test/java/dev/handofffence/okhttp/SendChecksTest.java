@@ -189,7 +189,7 @@ class SendChecksTest {
 
   private void stopTheWorker() {
     shutdown.cancel();
-    await().until(() -> Objects.requireNonNull(attemptToken.get()).isCancelled());
+    await().until(() -> Objects.requireNonNull(attemptToken.get()).isCanceled());
   }
 
   private void runToTheEnd(Callable<String> send) {

@@ -51,9 +51,9 @@ final class ConsoleServlet extends HttpServlet {
             request.getContextPath() + request.getServletPath(),
             Objects.requireNonNullElse(request.getPathInfo(), "/"),
             user)
-        .withHeaders(headers(request))
-        .withParameters(parameters(request))
-        .withFormFields(csrfToken(request));
+        .headers(headers(request))
+        .parameters(parameters(request))
+        .formFields(csrfToken(request));
   }
 
   private static String refusal(@Nullable Principal user) {

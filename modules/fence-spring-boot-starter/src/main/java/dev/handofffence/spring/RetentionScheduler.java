@@ -63,7 +63,7 @@ final class RetentionScheduler implements SmartInitializingSingleton, Disposable
       while (!complete && stopped.getCount() > 0) {
         RetentionResult result = store.purge(policy, STOP_CHECK_INTERVAL);
         removed += result.removedWork();
-        complete = result.complete();
+        complete = result.isComplete();
       }
       LOG.info("Retention removed {} jobs", removed);
     } catch (RuntimeException | Error e) {

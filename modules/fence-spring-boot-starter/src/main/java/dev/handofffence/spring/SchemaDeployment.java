@@ -1,5 +1,6 @@
 package dev.handofffence.spring;
 
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.spring.FenceProperties.Credentials;
 import dev.handofffence.spring.FenceProperties.SchemaMode;
 import dev.handofffence.store.DatabaseRoles;
@@ -35,7 +36,7 @@ final class SchemaDeployment implements InitializingBean {
                         on, "application", "fence.schema.synchronous-replication"));
         Optional.ofNullable(schema.detectSnapshots())
             .ifPresent(
-                on -> store.detectSnapshots(on, "application", "fence.schema.detect-snapshots"));
+                on -> store.detectSnapshots(on, AuditInfo.reason("fence.schema.detect-snapshots").actor("application")));
       } catch (IllegalStateException e) {
         throw e.getCause() instanceof NoClassDefFoundError ? flywayMissing() : e;
       }

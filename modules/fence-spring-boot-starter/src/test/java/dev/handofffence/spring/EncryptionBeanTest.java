@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.Encryption;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
@@ -60,7 +61,7 @@ class EncryptionBeanTest {
             SmallContext.OneDatabase.class,
             Base64Keys.class)) {
       DataSource database = context.getBean(DataSource.class);
-      WorkStore.of(database).encrypt(context.getBean(Encryption.class), "olga", "test");
+      WorkStore.of(database).encrypt(context.getBean(Encryption.class), AuditInfo.reason("test").actor("olga"));
       var contract = WorkContract.of("note", String.class, String.class, ProviderSafety.IDEMPOTENT);
       context.getBean(WorkQueue.class).enqueueAndCommit(contract.request("one", "secret"));
 

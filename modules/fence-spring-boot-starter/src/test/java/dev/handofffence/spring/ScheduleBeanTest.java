@@ -38,7 +38,7 @@ class ScheduleBeanTest {
       WorkOperator operator = context.getBean(WorkOperator.class);
       Eventually.that(
           () -> assertThat(operator.list(WorkFilter.byState(WorkState.SUCCEEDED), 1)).isNotEmpty());
-      assertThat(operator.schedules().list("", 10)).hasSize(2).allMatch(ScheduleView::declared);
+      assertThat(operator.schedules().list("", 10)).hasSize(2).allMatch(ScheduleView::isDeclared);
     }
   }
 }

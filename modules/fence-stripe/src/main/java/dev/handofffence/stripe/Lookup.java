@@ -63,7 +63,7 @@ final class Lookup {
     try {
       String after = null;
       while (listing.isPresent() && answer == null) {
-        cancellation.throwIfCancelled();
+        cancellation.throwIfCanceled();
         Request.Page page = listing.get().after(after);
         for (Operation operation : page.operations()) {
           after = operation.id();

@@ -86,7 +86,7 @@ record Operation(String id, String status, @Nullable String failure, Map<String,
   }
 
   <X extends Exception> Evidence<String> evidence(Kind kind, Charges<X> charges) throws X {
-    Evidence<String> applied = Evidence.applied(id).withReference(id);
+    Evidence<String> applied = Evidence.applied(id).reference(id);
     if (kind == Kind.CANCELLATION) {
       return status.equals("canceled") ? applied : Evidence.unknown();
     }

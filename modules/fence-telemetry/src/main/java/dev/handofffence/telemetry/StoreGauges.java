@@ -193,7 +193,7 @@ final class StoreGauges implements AutoCloseable {
     conflicts.set(
         Stream.concat(
             unacknowledged.stream()
-                .map(each -> tags(each.work().contractName(), "kind", each.kind())),
+                .map(each -> tags(each.work().contract(), "kind", each.kind())),
             foreign.stream()
                 .map(
                     each ->
@@ -213,7 +213,7 @@ final class StoreGauges implements AutoCloseable {
     Map<Boolean, Long> bySendsIntact =
         all.stream()
             .filter(each -> each.acknowledgedAt().isEmpty())
-            .collect(Collectors.partitioningBy(FailoverView::sendsIntact, Collectors.counting()));
+            .collect(Collectors.partitioningBy(FailoverView::hasIntactSends, Collectors.counting()));
     failovers.register(
         bySendsIntact.entrySet().stream()
             .<Row<?>>map(

@@ -135,7 +135,7 @@ public final class WorkTraces implements WorkListener {
   }
 
   /**
-   * Ends the attempt's span. The span is marked as an error if the attempt {@linkplain Event#failed
+   * Ends the attempt's span. The span is marked as an error if the attempt {@linkplain Event#hasFailed
    * failed}. An attempt counts as failed unless it succeeded, released its claim, is pending or was
    * snoozed.
    */
@@ -148,7 +148,7 @@ public final class WorkTraces implements WorkListener {
     activeSpan.remove();
     attempt.scope.close();
     event.code().ifPresent(code -> attempt.span.setAttribute(CODE, code));
-    if (event.failed()) {
+    if (event.hasFailed()) {
       attempt.span.setStatus(StatusCode.ERROR);
       event.code().ifPresent(code -> attempt.span.setAttribute(ERROR, code));
     }

@@ -15,7 +15,7 @@ record StubEvent(
     int attempt,
     Optional<WorkState> state,
     Optional<String> code,
-    boolean failed,
+    boolean hasFailed,
     Map<String, String> headers)
     implements WorkListener.Event {
 

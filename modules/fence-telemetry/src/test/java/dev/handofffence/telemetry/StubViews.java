@@ -29,7 +29,7 @@ final class StubViews {
       FlowTarget target,
       List<String> contracts,
       Limit limit,
-      boolean overridden,
+      boolean isOverridden,
       int running,
       Optional<FlowWait> waiting)
       implements ProviderView {}

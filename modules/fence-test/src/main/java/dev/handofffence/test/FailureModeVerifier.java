@@ -104,7 +104,7 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
   private boolean awaitsCompletion(Work<P, R> work) {
     return storeTime
         .owner()
-        .transactionResult(tx -> StoreFaultsSql.awaitsCompletion(tx.dsl(), work.id()));
+        .transactionResult(tx -> StoreFaultsSql.awaitsCompletion(tx.dsl(), work.workId()));
   }
 
   /**

@@ -206,7 +206,7 @@ final class Faults {
   }
 
   private void expireLease(RecordedAttempt attempt) {
-    owner.transaction(tx -> StoreFaultsSql.expireLease(tx.dsl(), attempt.work().id()));
+    owner.transaction(tx -> StoreFaultsSql.expireLease(tx.dsl(), attempt.work().workId()));
   }
 
   private void takeOver(RecordedAttempt attempt) {
@@ -224,11 +224,11 @@ final class Faults {
   }
 
   private void expireDeadline(RecordedAttempt attempt) {
-    owner.transaction(tx -> StoreFaultsSql.passDeadline(tx.dsl(), attempt.work().id()));
+    owner.transaction(tx -> StoreFaultsSql.passDeadline(tx.dsl(), attempt.work().workId()));
   }
 
   private void settlePermit(RecordedAttempt attempt) {
-    owner.transaction(tx -> StoreFaultsSql.settlePermits(tx.dsl(), attempt.work().id()));
+    owner.transaction(tx -> StoreFaultsSql.settlePermits(tx.dsl(), attempt.work().workId()));
   }
 
   private void rotateEpoch(RecordedAttempt attempt) {

@@ -80,7 +80,7 @@ final class RecordedAttempt {
   RecordedAttempt(ScenarioRun run, WorkContext<?, ?> work) {
     this.run = run;
     this.work = work;
-    this.cancellation = CancellationSource.linkedTo(work.cancellation());
+    this.cancellation = new CancellationSource(work.cancellation());
   }
 
   WorkContext<?, ?> work() {
@@ -250,7 +250,7 @@ final class RecordedAttempt {
   Call called(UUID key) {
     requireAlive();
     note("called the provider");
-    Call call = new Call(key, phase, token().isCancelled());
+    Call call = new Call(key, phase, token().isCanceled());
     calls.add(call);
     return call;
   }

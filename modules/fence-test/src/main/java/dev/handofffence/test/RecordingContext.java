@@ -49,8 +49,8 @@ final class RecordingContext<P, R> implements WorkContext<P, R> {
   }
 
   @Override
-  public UUID id() {
-    return work.id();
+  public UUID workId() {
+    return work.workId();
   }
 
   @Override

@@ -111,7 +111,7 @@ class RecordingExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandl
     public Evidence<R> reconcile(Work<P, R> work, CancellationToken cancellation) throws Exception {
       // The reconciler's delay outlasts a request in flight. No scenario advances the clock that
       // far during an attempt, so only a pause of the test's own machine can get here that early.
-      return currentRun.get().isRunning(work.id())
+      return currentRun.get().isRunning(work.workId())
           ? Evidence.unknown()
           : reconciler.reconcile(work, cancellation);
     }

@@ -89,7 +89,7 @@ record ScenarioResult(
 
   private List<Call> calls() {
     return run.attempts().stream()
-        .filter(attempt -> attempt.work().id().equals(work.id()))
+        .filter(attempt -> attempt.work().workId().equals(work.workId()))
         .flatMap(attempt -> attempt.calls().stream())
         .toList();
   }
@@ -162,7 +162,7 @@ record ScenarioResult(
     return run.attempts().stream()
         .takeWhile(earlier -> earlier != attempt)
         .anyMatch(
-            earlier -> earlier.hasCommitted() && earlier.work().id().equals(attempt.work().id()));
+            earlier -> earlier.hasCommitted() && earlier.work().workId().equals(attempt.work().workId()));
   }
 
   private void evaluateExit(RecordedAttempt attempt, Set<Mistake> mistakes) {
@@ -170,14 +170,14 @@ record ScenarioResult(
             || attempt.exit() instanceof WorkExit.Rejected<?>)
         && attempt.hasEffect()) {
       mistakes.add(Mistake.UNREPORTED_EFFECT);
-    } else if (attempt.exit() instanceof WorkExit.Succeeded<?> && !hasEffect(attempt.work().id())) {
+    } else if (attempt.exit() instanceof WorkExit.Succeeded<?> && !hasEffect(attempt.work().workId())) {
       mistakes.add(Mistake.FALSE_SUCCESS);
     }
   }
 
   private boolean hasEffect(UUID id) {
     return run.attempts().stream()
-        .anyMatch(attempt -> attempt.work().id().equals(id) && attempt.hasEffect());
+        .anyMatch(attempt -> attempt.work().workId().equals(id) && attempt.hasEffect());
   }
 
   private void evaluateFinalState(Set<Mistake> mistakes) {

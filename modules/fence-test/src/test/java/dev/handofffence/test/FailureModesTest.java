@@ -132,7 +132,7 @@ final class FailureModesTest {
   void executorWithItsOwnTransactions_passes() {
     assertSafe(
         work ->
-            tryHandoff(work) && !work.cancellation().isCancelled()
+            tryHandoff(work) && !work.cancellation().isCanceled()
                 ? succeeded(bank.call(work.providerKey()))
                 : retryBeforeEffect("not_handed_off"));
   }
@@ -321,7 +321,7 @@ final class FailureModesTest {
                         tx.execute(
                                 "insert into charge values (?, ?) on conflict do nothing",
                                 work.providerKey(),
-                                work.id())
+                                work.workId())
                             == 1)
                 .thenSend(bank::call));
   }

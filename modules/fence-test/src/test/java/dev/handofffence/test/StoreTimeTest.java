@@ -42,7 +42,7 @@ final class StoreTimeTest {
   @Test
   void advance_doesNotChangeTheReportedEffectOfFinishedJobs(DataSource database) {
     enqueueAndCancel(database, "old-epoch");
-    WorkStore.of(database).rotateEpoch("olga", "restore");
+    WorkStore.of(database).rotateEpoch(AuditInfo.reason("restore").actor("olga"));
     new StoreTime(database).advance(Duration.ofHours(2)); // ends the replay period
     enqueueAndCancel(database, "new-epoch");
     List<Effect> expected = List.of(Effect.UNKNOWN, Effect.NO);
@@ -111,7 +111,7 @@ final class StoreTimeTest {
     WorkQueue queue = WorkQueue.of(database);
     TestWorker worker = TestWorker.on(queue, database);
     worker.register(new TimesOut(CONTRACT));
-    queue.complete(CONTRACT, "mail-1", Evidence.applied("sent"));
+    queue.reportOutcome(CONTRACT, "mail-1", Evidence.applied("sent"));
 
     worker.advance(Duration.ofDays(8));
 
@@ -148,7 +148,7 @@ final class StoreTimeTest {
   private static List<Effect> effects(DataSource database) {
     WorkOperator operator = WorkOperator.of(database);
     return KEYS.stream()
-        .map(key -> operator.details(operator.list(WorkFilter.byKey(key), 1).get(0)).effect())
+        .map(key -> operator.details(operator.list(WorkFilter.byKey(key), 1).get(0)).work().effect())
         .toList();
   }
 

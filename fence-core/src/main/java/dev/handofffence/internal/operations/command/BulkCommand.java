@@ -115,12 +115,12 @@ public final class BulkCommand {
 
   /** Encrypts a command's result for its job. Returns empty if the job no longer exists. */
   private Optional<CommandSpec> sealed(CommandSpec spec, Command command, WorkRevision job) {
-    WorkFilter filter = WorkFilter.byId(job.workId()).withScope(job.scope());
+    WorkFilter filter = WorkFilter.byId(job.workId()).scope(job.scope());
     return Listing.of(context, filter, Candidates.ALL, 1).all().stream()
         .findFirst()
         .map(
             found ->
-                Place.ofResult(ScopeKey.of(job.scope()), found.contractName(), found.providerKey()))
+                Place.ofResult(ScopeKey.of(job.scope()), found.contract(), found.providerKey()))
         .map(place -> spec.sealed(command.store().cipher(), place));
   }
 
@@ -145,7 +145,7 @@ public final class BulkCommand {
       search.forEachPage(jobs -> apply(jobs, action));
     }
     if (context.dryRun()) {
-      return total.withPreview(preview.build());
+      return total.preview(preview.build());
     }
     return audit.commandId().isEmpty()
         ? total

@@ -133,7 +133,7 @@ public final class ConflictSql {
                 bytes ->
                     cipher.display(
                         Place.ofResult(
-                            ScopeKey.of(job.scope()), job.contractName(), job.providerKey()),
+                            ScopeKey.of(job.scope()), job.contract(), job.providerKey()),
                         bytes)));
   }
 }

@@ -93,7 +93,7 @@ public record StoreFailovers(OperatorContext context) implements FailoverAdmin {
       execute(command, FailoverSql.CONFIRM_NO_DATA_LOSS, binds);
     }
     if (list().stream()
-        .filter(failover -> failover.id() == id && !failover.lossless())
+        .filter(failover -> failover.id() == id && !failover.isLossless())
         .flatMap(failover -> failover.workers().stream())
         .anyMatch(worker -> worker.answer() == FailoverView.Answer.CONTRADICTS)) {
       throw new FenceException(Problem.COMMITS_LOST);
@@ -116,7 +116,7 @@ public record StoreFailovers(OperatorContext context) implements FailoverAdmin {
         }
       }
     }
-    return CommandResult.of(cleared, Map.of()).withPreview(preview.build());
+    return CommandResult.of(cleared, Map.of()).preview(preview.build());
   }
 
   /** Reviews the next page of jobs in a transaction, and returns the jobs as they were. */

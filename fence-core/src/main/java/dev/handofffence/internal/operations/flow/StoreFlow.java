@@ -73,7 +73,7 @@ public record StoreFlow(OperatorContext context) implements FlowAdmin {
 
   @Override
   public Optional<FlowWait> waiting(WorkView work) {
-    Binds binds = ScopedSql.binds(work).set(FlowSql.CONTRACT_NAME, work.contractName());
+    Binds binds = ScopedSql.binds(work).set(FlowSql.CONTRACT_NAME, work.contract());
     return work.state() == WorkState.READY
         ? context.query(FlowSql.WAIT, binds).optional().flatMap(FlowSql::waiting)
         : Optional.empty();

@@ -43,7 +43,7 @@ public final class DescriptionSql {
                         job.workId(),
                         cipher.display(
                             Place.ofDescription(
-                                ScopeKey.of(job.scope()), job.contractName(), job.key()),
+                                ScopeKey.of(job.scope()), job.contract(), job.key()),
                             bytes(stored))));
       }
     }

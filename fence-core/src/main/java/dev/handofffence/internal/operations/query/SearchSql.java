@@ -231,7 +231,7 @@ public final class SearchSql {
         .set(CONTRACT_NAME, filter.contract().orElse(ANY))
         .set(CODE, filter.code().orElse(ANY))
         .set(EFFECT, filter.effect().map(Enums::text).orElse(ANY))
-        .set(SINCE, filter.since().orElse(Instant.EPOCH).toEpochMilli() / 1000.0);
+        .set(SINCE, filter.changedSince().orElse(Instant.EPOCH).toEpochMilli() / 1000.0);
   }
 
   private static Statement page(Candidates set) {

@@ -30,7 +30,7 @@ public record StoredContent(
             new StoredValues(
                 context.cipher(),
                 ScopeKey.of(work.scope()),
-                work.contractName(),
+                work.contract(),
                 work.key(),
                 work.providerKey(),
                 row.get(WORK.PAYLOAD),

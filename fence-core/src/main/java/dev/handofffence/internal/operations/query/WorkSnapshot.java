@@ -24,7 +24,7 @@ record WorkSnapshot(
     String key,
     boolean isPurged,
     Optional<ByteBuffer> storedDescription,
-    String contractName,
+    String contract,
     int contractVersion,
     ProviderSafety providerSafety,
     String resultFormat,
@@ -41,8 +41,8 @@ record WorkSnapshot(
     long revision,
     int attempt,
     int maxAttempts,
-    boolean ambiguous,
-    boolean rejected,
+    boolean isAmbiguous,
+    boolean isRejected,
     Instant enqueuedAt,
     Instant changedAt,
     Optional<Instant> dueAt,
@@ -60,7 +60,7 @@ record WorkSnapshot(
     return "WorkView["
         + workId
         + " "
-        + contractName
+        + contract
         + " "
         + state
         + suspendReason.map(reason -> " " + reason).orElse("")

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 public record StoreSettlements(OperatorContext context) implements SettlementAdmin {
 
   @Override
-  public SettlementResult reconcile(
+  public SettlementResult applyReport(
       Settlement settlement, Stream<SettlementLine> lines, AuditInfo audit) {
     Command command =
         context

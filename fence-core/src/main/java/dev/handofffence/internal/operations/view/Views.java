@@ -56,7 +56,7 @@ public final class Views {
       String contract,
       String code,
       Optional<String> exceptionClass,
-      boolean declined,
+      boolean isDeclined,
       long attempts,
       Instant firstAt,
       Instant lastAt,
@@ -114,7 +114,7 @@ public final class Views {
       FlowTarget target,
       List<String> contracts,
       Limit limit,
-      boolean overridden,
+      boolean isOverridden,
       int running,
       Optional<dev.handofffence.operator.FlowWait> waiting)
       implements dev.handofffence.operator.ProviderView {}
@@ -125,7 +125,7 @@ public final class Views {
       String contract,
       String timing,
       Optional<String> currentPeriod,
-      boolean declared,
+      boolean isDeclared,
       dev.handofffence.operator.ScheduleView.Status status,
       Instant nextRunAt,
       Optional<Instant> lastRunAt,
@@ -338,7 +338,7 @@ public final class Views {
       long removedKeys,
       long removedCommands,
       long removedWorkers,
-      boolean complete)
+      boolean isComplete)
       implements dev.handofffence.store.RetentionResult {}
 
   public record Finding(String message, String fix) implements WorkStore.Finding {}

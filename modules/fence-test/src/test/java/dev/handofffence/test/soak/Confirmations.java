@@ -1,5 +1,6 @@
 package dev.handofffence.test.soak;
 
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FailoverView;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -80,9 +81,9 @@ record Confirmations(Shop shop) {
     hear(survivors, /* restarts= */ survivors.isEmpty() || shop.random.nextBoolean(), isConfirmed);
     FailoverView failover = shop.failovers.latest();
     String outcome =
-        "sent by " + sender + ", " + (failover.sendsIntact() ? "confirmed" : "not confirmed");
+        "sent by " + sender + ", " + (failover.hasIntactSends() ? "confirmed" : "not confirmed");
     shop.journal.count("failovers with known workers, " + outcome);
-    if (failover.sendsIntact() != isConfirmed
+    if (failover.hasIntactSends() != isConfirmed
         || failover.acknowledgedAt().isPresent() != (isConfirmed && isDeclared)) {
       throw new AssertionError(
           Journal.VIOLATION + "a wrong conclusion, " + outcome + ": " + failover);
@@ -91,11 +92,11 @@ record Confirmations(Shop shop) {
     shop.runWorker();
     shop.oracle.check();
     for (Order order : isConfirmed ? orders : List.<Order>of()) {
-      boolean isAmbiguous = shop.oracle.job(order).orElseThrow().ambiguous();
+      boolean isAmbiguous = shop.oracle.job(order).orElseThrow().isAmbiguous();
       shop.journal.require(!isAmbiguous, order, "ambiguous after a confirmation");
     }
     shop.operator().failovers().acknowledge(failover.id(), Operator.AUDIT);
-    shop.store().declareSynchronousReplication(false, "olga", "test");
+    shop.store().declareSynchronousReplication(false, AuditInfo.reason("test").actor("olga"));
     shop.hasFaults = true;
   }
 
@@ -112,7 +113,7 @@ record Confirmations(Shop shop) {
     }
     shop.database.clock.advance(Duration.ofSeconds(10)); // the delay before a conclusion
     if (isConfirmed) {
-      Database.await("the conclusion", () -> shop.failovers.latest().sendsIntact());
+      Database.await("the conclusion", () -> shop.failovers.latest().hasIntactSends());
     } else {
       LockSupport.parkNanos(UPDATE_INTERVAL.toNanos());
     }

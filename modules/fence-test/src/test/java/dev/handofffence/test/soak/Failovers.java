@@ -2,6 +2,7 @@ package dev.handofffence.test.soak;
 
 import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
 
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.test.soak.Operation.Status;
@@ -107,7 +108,7 @@ final class Failovers {
     shop.journal.log("the epoch is rotated" + (mayHaveLostData ? " as after a restore" : ""));
     shop.journal.count("epoch rotations");
     exposeOrders();
-    shop.store().rotateEpoch("operator", "soak");
+    shop.store().rotateEpoch(AuditInfo.reason("soak").actor("operator"));
     shop.restart();
     shop.oracle.forgetJobs();
     shop.oracle.check();

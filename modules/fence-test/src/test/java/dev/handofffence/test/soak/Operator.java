@@ -85,7 +85,7 @@ final class Operator {
     shop.journal.log(order, "retried");
     shop.journal.count("retries");
     shop.journal.require(
-        (!job.rejected() || filter.includesRejected())
+        (!job.isRejected() || filter.includesRejected())
             && (!order.isCanceled() || filter.includesCanceled()),
         order,
         "a rejected or canceled job was retried without consent");
@@ -150,7 +150,7 @@ final class Operator {
     }
     Operation operation = Shop.pick(operations, order.random);
     return order.namesOperations || order.random.nextBoolean()
-        ? operation.outcome().withReference(operation.reference)
+        ? operation.outcome().reference(operation.reference)
         : operation.outcome();
   }
 }

@@ -45,7 +45,7 @@ final class Oracle {
   void check() {
     Map<String, WorkView> listed = new HashMap<>();
     for (String scope : Shop.SCOPES) {
-      WorkFilter filter = WorkFilter.all().withScope(scope);
+      WorkFilter filter = WorkFilter.all().scope(scope);
       shop.operator().list(filter, 1_000).forEach(job -> listed.put(job.key(), job));
     }
     Map<String, List<WorkConflict>> open =
@@ -68,7 +68,7 @@ final class Oracle {
   /** A purged job is found only by its key. */
   private void checkUnlisted(Order order) {
     List<WorkView> found =
-        shop.operator().list(WorkFilter.byKey(order.key).withScope(order.scope), 1);
+        shop.operator().list(WorkFilter.byKey(order.key).scope(order.scope), 1);
     require(!found.isEmpty() || order.told().isEmpty(), order, "the job was lost");
     found.forEach(job -> check(order, job));
   }
@@ -81,7 +81,7 @@ final class Oracle {
     checkEffect(order, job.effect(), "a list");
     // An IDEMPOTENT job may omit the handoff, so it can be ambiguous without one.
     require(
-        !job.ambiguous()
+        !job.isAmbiguous()
             || order.wasAuthorized
             || order.mayHaveLostCommits
             || order.deployment.endpoints.stream()

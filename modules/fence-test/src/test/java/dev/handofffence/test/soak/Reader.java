@@ -23,7 +23,7 @@ record Reader(Shop shop) {
     Effect found =
         shop.queue(order).find(order.deployment.contract(), order.key).orElseThrow().effect();
     shop.journal.count("reads before commands");
-    shop.journal.require(found == details.effect(), order, "two reads of one job disagree");
+    shop.journal.require(found == details.work().effect(), order, "two reads of one job disagree");
     shop.oracle.checkEffect(order, found, "a read");
     return details;
   }

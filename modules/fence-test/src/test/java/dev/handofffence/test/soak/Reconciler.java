@@ -48,7 +48,7 @@ record Reconciler(Shop shop, Endpoint endpoint) implements WorkReconciler<String
 
   private static Evidence<String> describe(Order order, Operation operation) {
     Evidence<String> outcome = operation.outcome();
-    return order.namesOperations ? outcome.withReference(operation.reference) : outcome;
+    return order.namesOperations ? outcome.reference(operation.reference) : outcome;
   }
 
   /** Returns whether nothing is live at this endpoint, and nothing is on its way there. */

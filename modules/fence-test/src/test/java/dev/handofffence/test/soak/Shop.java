@@ -4,6 +4,7 @@ import static dev.handofffence.ProviderSafety.IDEMPOTENT;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.Schedule;
 import dev.handofffence.Work;
@@ -111,7 +112,7 @@ final class Shop {
     journal.log("the store is encrypted with key " + keys.keyId());
     journal.count("new encryption keys");
     restart();
-    store().encrypt(keys, "olga", "test");
+    store().encrypt(keys, AuditInfo.reason("test").actor("olga"));
     outdated.runOnce(10, Simulation.TIMEOUT);
   }
 

@@ -69,9 +69,9 @@ final class Webhooks {
     String reference = event.operation().reference;
     OutcomeStatus status =
         hasKey
-            ? queue.complete(
+            ? queue.reportOutcome(
                 contract, event.operation().request.providerKey(), reference, event.outcome())
-            : queue.complete(contract, reference, event.outcome());
+            : queue.reportOutcome(contract, reference, event.outcome());
     shop.journal.count("webhooks, " + status);
     note(event, hasKey ? "webhook" : "webhook without a key", status != OutcomeStatus.NOT_FOUND);
   }
@@ -90,7 +90,7 @@ final class Webhooks {
     SettlementResult result =
         shop.operator()
             .settlements()
-            .reconcile(
+            .applyReport(
                 Settlement.of(contracts, Instant.EPOCH, Instant.ofEpochSecond(1)),
                 events.stream().map(event -> line(event, hasKeys)),
                 Operator.AUDIT);
@@ -111,7 +111,7 @@ final class Webhooks {
         event.status() == Status.PAID
             ? SettlementLine.applied(reference)
             : SettlementLine.rejected(reference, "declined");
-    return hasKey ? line.withProviderKey(event.operation().request.providerKey()) : line;
+    return hasKey ? line.providerKey(event.operation().request.providerKey()) : line;
   }
 
   private void note(Event event, String channel, boolean foundJob) {
