@@ -29,21 +29,15 @@ public final class CancellationSource implements AutoCloseable {
 
   private final Queue<CancellationToken.Registration> registrations = new ConcurrentLinkedQueue<>();
 
-  /** Creates a source without parents or a timeout. */
-  public CancellationSource() {}
-
   /**
    * Creates a source that is canceled when any of its parents is canceled.
    *
-   * @param parents the parent tokens
-   * @return the new source
+   * @param parents the parent tokens, if any
    */
-  public static CancellationSource linkedTo(CancellationToken... parents) {
-    CancellationSource source = new CancellationSource();
+  public CancellationSource(CancellationToken... parents) {
     for (CancellationToken parent : parents) {
-      source.registrations.add(parent.onCancel(source::cancel));
+      registrations.add(parent.onCancel(token::cancel));
     }
-    return source;
   }
 
   /**

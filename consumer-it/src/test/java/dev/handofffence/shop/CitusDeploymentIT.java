@@ -52,7 +52,7 @@ class CitusDeploymentIT {
     assertOrderIsPaid();
     assertThat(
             WorkStore.of(shop.dataSource("retention"))
-                .eraseWork("default", "charge-card", "order-" + order, "test", "test"))
+                .eraseWork("default", "charge-card", "order-" + order, AuditInfo.reason("test").actor("test")))
         .isTrue();
   }
 

@@ -11,7 +11,7 @@ import java.util.Optional;
  * personal data. Methods may be added to this interface in any release.
  */
 public interface WorkDetails {
-  /** {@return the snapshot of the job} */
+  /** {@return the job as it was when these details were read} */
   WorkView work();
 
   /** {@return the last 100 permits, oldest first} */
@@ -19,9 +19,6 @@ public interface WorkDetails {
 
   /** {@return the last 100 history entries, oldest first} */
   List<WorkHistoryEntry> history();
-
-  /** {@return whether the effect has happened} */
-  Effect effect();
 
   /** {@return the provider's ID of the operation, as in {@link dev.handofffence.Work#reference}} */
   Optional<String> reference();

@@ -108,10 +108,11 @@ public interface WorkOperator {
   SearchResult search(WorkFilter filter, int limit, @Nullable UUID before);
 
   /**
-   * Loads the permits and history of a job.
+   * Reads a job again, with its permits and history.
    *
    * @param work a job from {@link #list}
-   * @return the given snapshot with the current permits and history
+   * @return the current state of the job, which may be newer than {@code work}
+   * @throws FenceException DUR111 if retention or erasure has since removed the job and its key
    */
   WorkDetails details(WorkView work);
 

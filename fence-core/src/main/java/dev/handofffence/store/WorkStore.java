@@ -1,5 +1,6 @@
 package dev.handofffence.store;
 
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.Encryption;
 import dev.handofffence.FenceException;
 import dev.handofffence.internal.operations.admin.DefaultWorkStore;
@@ -25,6 +26,10 @@ import javax.sql.DataSource;
  * <p>Instances are thread-safe. Each call borrows a connection and commits its own transactions. It
  * throws {@link FenceException} DUR103 if the database is unreachable or older than PostgreSQL 16,
  * and {@link org.jooq.exception.DataAccessException} for other database errors.
+ *
+ * <p>Commands record the reason and the actor of their {@link AuditInfo}. They do not recognize a
+ * repeated call by its {@linkplain AuditInfo#commandId(String) command ID}. Each is safe to repeat,
+ * except for {@link #rotateEpoch}, which therefore refuses a command ID (DUR100).
  */
 public interface WorkStore {
   /**
@@ -84,13 +89,12 @@ public interface WorkStore {
   /**
    * Activates a new epoch, waiting up to one minute for open transactions.
    *
-   * @param actor who rotates the epoch, 1 to 200 characters
-   * @param reason the reason for the rotation, 1 to 2,000 characters
+   * @param audit the reason and the actor
    * @return the new epoch
-   * @throws FenceException as described for {@link #rotateEpoch(String, String, Duration)}
+   * @throws FenceException as described for {@link #rotateEpoch(AuditInfo, Duration)}
    */
-  default UUID rotateEpoch(String actor, String reason) {
-    return rotateEpoch(actor, reason, TimeLimits.OPERATOR_LOCK_TIMEOUT);
+  default UUID rotateEpoch(AuditInfo audit) {
+    return rotateEpoch(audit, TimeLimits.OPERATOR_LOCK_TIMEOUT);
   }
 
   /**
@@ -102,15 +106,14 @@ public interface WorkStore {
    * <p>Waits for open enqueue and handoff transactions. While waiting, it blocks new transactions
    * for at most 200 ms at a time. The actor and reason are recorded in {@code durable.epoch}.
    *
-   * @param actor who rotates the epoch, 1 to 200 characters
-   * @param reason the reason for the rotation, 1 to 2,000 characters
+   * @param audit the reason and the actor
    * @param lockTimeout how long to wait for open transactions, from zero to one day
    * @return the new epoch
    * @throws FenceException DUR406, with the pids of the blocking backends, if the timeout expires;
    *     DUR108 if a concurrent rotation commits first; DUR100 if an argument is out of range;
    *     DUR400 to DUR403 if the schema is unusable. In these cases the call changes nothing
    */
-  UUID rotateEpoch(String actor, String reason, Duration lockTimeout);
+  UUID rotateEpoch(AuditInfo audit, Duration lockTimeout);
 
   /**
    * Declares that only synchronous standbys are promoted. A promotion then needs no acknowledgment
@@ -123,10 +126,9 @@ public interface WorkStore {
    * 4).
    *
    * @param synchronous whether replication is synchronous; initially false
-   * @param actor who runs the command, 1 to 200 characters
-   * @param reason the reason, 1 to 2,000 characters
+   * @param audit the reason and the actor
    */
-  void declareSynchronousReplication(boolean synchronous, String actor, String reason);
+  void declareSynchronousReplication(boolean synchronous, AuditInfo audit);
 
   /**
    * Enables snapshot detection, which keeps a row in an unlogged table that PostgreSQL discards
@@ -139,10 +141,9 @@ public interface WorkStore {
    * setting is stored in the database.
    *
    * @param enabled whether to detect snapshots; initially false
-   * @param actor who runs the command, 1 to 200 characters
-   * @param reason the reason, 1 to 2,000 characters
+   * @param audit the reason and the actor
    */
-  void detectSnapshots(boolean enabled, String actor, String reason);
+  void detectSnapshots(boolean enabled, AuditInfo audit);
 
   /**
    * Turns encryption on permanently, and encrypts every stored value that lacks the current key.
@@ -155,13 +156,12 @@ public interface WorkStore {
    * before you remove an old key. Once it has, plaintext is refused.
    *
    * @param keys the keys that the application uses
-   * @param actor who runs the command, 1 to 200 characters
-   * @param reason the reason, 1 to 2,000 characters
+   * @param audit the reason and the actor
    * @return the number of values that were unencrypted or had another key
    * @throws FenceException as for {@link #verifyKeys}; DUR406 if a wait times out; DUR435 if a
    *     value cannot be decrypted or is refused as plaintext, after the other values are encrypted
    */
-  long encrypt(Encryption keys, String actor, String reason);
+  long encrypt(Encryption keys, AuditInfo audit);
 
   /**
    * Makes the checks with which {@link #encrypt} starts, and changes nothing.
@@ -206,14 +206,13 @@ public interface WorkStore {
    * @param scope the job's scope
    * @param contract the name of the job's contract
    * @param key the job's key
-   * @param actor who erases the job, 1 to 200 characters
-   * @param reason the reason, 1 to 2,000 characters; kept until retention removes it along with the
+   * @param audit the reason and the actor; kept until retention removes it along with the
    *     records of operator commands
    * @return false if there is no such job
    * @throws FenceException DUR425 if the job is unfinished, has a completion callback that has yet
    *     to run, or has an unacknowledged conflict; DUR100 if an argument is invalid
    */
-  boolean eraseWork(String scope, String contract, String key, String actor, String reason);
+  boolean eraseWork(String scope, String contract, String key, AuditInfo audit);
 
   /**
    * Permanently erases all data of a disabled or moved scope, including job keys and unprocessed
@@ -223,15 +222,14 @@ public interface WorkStore {
    * <p>Commits after each batch of up to 1,000 jobs. If the call fails, repeat it.
    *
    * @param scope the scope to erase
-   * @param actor who erases the scope, 1 to 200 characters
-   * @param reason the reason, 1 to 2,000 characters; kept until retention removes it along with the
+   * @param audit the reason and the actor; kept until retention removes it along with the
    *     records of operator commands
    * @return the number of jobs that this call erased
    * @throws FenceException DUR113 if the scope does not exist; DUR425 if it has not moved, and is
    *     not disabled or has unfinished jobs or unacknowledged conflicts; DUR100 if an argument is
    *     invalid
    */
-  long eraseScope(String scope, String actor, String reason);
+  long eraseScope(String scope, AuditInfo audit);
 
   /**
    * Checks the schema version, tables, triggers and row-level security. If the store uses

@@ -122,19 +122,19 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   Problem enqueueAfterARotation() {
-    WorkStore.of(database.owner()).rotateEpoch("dora", "restored");
+    WorkStore.of(database.owner()).rotateEpoch(AuditInfo.reason("restored").actor("dora"));
     return thrownBy(() -> queue().enqueueAndCommit(SEND.request("c", "a note")));
   }
 
   Problem enqueueWithoutKeys() {
-    WorkStore.of(database.owner()).encrypt(new Keys().original(), "olga", "test");
+    WorkStore.of(database.owner()).encrypt(new Keys().original(), AuditInfo.reason("test").actor("olga"));
     return thrownBy(() -> queue().enqueueAndCommit(SEND.request("c", "a note")));
   }
 
   Problem encryptWithAnotherDigestKey() {
-    WorkStore.of(database.owner()).encrypt(new Keys().original(), "olga", "test");
+    WorkStore.of(database.owner()).encrypt(new Keys().original(), AuditInfo.reason("test").actor("olga"));
     return thrownBy(
-        () -> WorkStore.of(database.owner()).encrypt(new Keys().original(), "olga", "test"));
+        () -> WorkStore.of(database.owner()).encrypt(new Keys().original(), AuditInfo.reason("test").actor("olga")));
   }
 
   Problem enqueueInAnotherStore() {
@@ -228,7 +228,7 @@ final class ProblemFixture implements AutoCloseable {
 
   Problem eraseActiveScope() {
     enqueue();
-    return thrownBy(() -> WorkStore.of(database.retention()).eraseScope(SCOPE, "olga", "request"));
+    return thrownBy(() -> WorkStore.of(database.retention()).eraseScope(SCOPE, AuditInfo.reason("request").actor("olga")));
   }
 
   Problem payloadOfAnErasedJob() {

@@ -69,7 +69,7 @@ class ConfirmationTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void confirmation_letsJobsContinue_butOnlyTheDeclarationSilencesTheAlert(boolean declared) {
-    merchant.store.declareSynchronousReplication(declared, "olga", "test");
+    merchant.store.declareSynchronousReplication(declared, AuditInfo.reason("test").actor("olga"));
     start("stopped").close();
     start("lapsed").kill();
     database.execute("UPDATE durable.worker_commit SET lapses_at = committed_at");
@@ -131,7 +131,7 @@ class ConfirmationTest {
         ""
       })
   void lostUpdateOrClaim_contradictsTheDeclarationAndTheOperator(String loss) {
-    merchant.store.declareSynchronousReplication(true, "olga", "test");
+    merchant.store.declareSynchronousReplication(true, AuditInfo.reason("test").actor("olga"));
     Link worker = start("worker");
     if (loss.isEmpty()) {
       runAndLoseTheAttempt(worker);
@@ -157,7 +157,7 @@ class ConfirmationTest {
 
   @Test
   void lateContradiction_isAFailoverOfItsOwn() {
-    merchant.store.declareSynchronousReplication(true, "olga", "test");
+    merchant.store.declareSynchronousReplication(true, AuditInfo.reason("test").actor("olga"));
     Link unknown = start("unknown");
     Link known = start("known");
     workers.forEach(Link::cut);
@@ -190,7 +190,7 @@ class ConfirmationTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void withTheDeclaration_oneSurvivorSuffices(boolean usesRunOnce) {
-    merchant.store.declareSynchronousReplication(true, "test", "test");
+    merchant.store.declareSynchronousReplication(true, AuditInfo.reason("test").actor("test"));
     if (usesRunOnce) {
       merchant.run();
     }
@@ -237,7 +237,7 @@ class ConfirmationTest {
 
   @Test
   void withTheDeclaration_silenceAloneConfirmsNothing() {
-    merchant.store.declareSynchronousReplication(true, "test", "test");
+    merchant.store.declareSynchronousReplication(true, AuditInfo.reason("test").actor("test"));
     start("dead").kill();
     enqueueManual();
     promote();
@@ -252,7 +252,7 @@ class ConfirmationTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void copyOrUndeclaredUseOfRunOnce_cannotBeConfirmed(boolean isCopy) {
-    merchant.store.declareSynchronousReplication(isCopy, "test", "test");
+    merchant.store.declareSynchronousReplication(isCopy, AuditInfo.reason("test").actor("test"));
     if (!isCopy) {
       merchant.run();
     }

@@ -301,7 +301,7 @@ class FailoverRecoveryTest {
     for (int i = 0; i < 3; i++) {
       failOver();
       // As a side effect, this call detects and records the failover without running a job.
-      merchant.store.detectSnapshots(false, "olga", "test");
+      merchant.store.detectSnapshots(false, AuditInfo.reason("test").actor("olga"));
     }
 
     assertThat(operator.failovers().confirmNoDataLoss(3, AUDIT).changed()).isZero();
@@ -346,7 +346,7 @@ class FailoverRecoveryTest {
     database.execute(
         "REVOKE EXECUTE ON FUNCTION pg_current_wal_lsn, pg_control_system FROM PUBLIC");
     database.execute("UPDATE durable.server SET timeline = NULL, system_id = NULL");
-    merchant.store.declareSynchronousReplication(true, "olga", "test");
+    merchant.store.declareSynchronousReplication(true, AuditInfo.reason("test").actor("olga"));
     assertThat(merchant.findings())
         .contains("does not expose its WAL timeline", "synchronous_standby_names is empty");
     merchant.store.detectSnapshots(true, AuditInfo.reason("test").actor("olga"));

@@ -80,8 +80,8 @@ class StandbyFailoverTest extends ReplicatedStore {
 
   @Test
   void synchronousFailover_needsNoOperator() {
-    merchant.store.declareSynchronousReplication(true, "olga", "test");
-    merchant.store.detectSnapshots(true, "olga", "test");
+    merchant.store.declareSynchronousReplication(true, AuditInfo.reason("test").actor("olga"));
+    merchant.store.detectSnapshots(true, AuditInfo.reason("test").actor("olga"));
     set(primary, "synchronous_standby_names = '*'");
     awaitTrue(primary, "SELECT sync_state = 'sync' FROM pg_stat_replication");
     assertThat(merchant.findings()).doesNotContain("synchronous_standby_names");
@@ -131,7 +131,7 @@ class StandbyFailoverTest extends ReplicatedStore {
   @CsvSource({"false, false", "true, false", "true, true"})
   void restoreAndPromotion_isNotCoveredBySynchronousReplication(
       boolean isSnapshot, boolean workerSurvives) throws IOException {
-    merchant.store.declareSynchronousReplication(true, "olga", "test");
+    merchant.store.declareSynchronousReplication(true, AuditInfo.reason("test").actor("olga"));
     try (Link worker = new Link(merchant, dataSource(DurableDatabase.RUNTIME), "worker")) {
       worker.cut();
       merchant.enqueue("ran");
@@ -178,7 +178,7 @@ class StandbyFailoverTest extends ReplicatedStore {
 
   @Test
   void pointInTimeRecovery_isNotCoveredBySynchronousReplication() {
-    merchant.store.declareSynchronousReplication(true, "olga", "test");
+    merchant.store.declareSynchronousReplication(true, AuditInfo.reason("test").actor("olga"));
     merchant.enqueue("ran");
     standby.stop();
     sql(primary, "SELECT pg_create_restore_point('before')");

@@ -233,7 +233,7 @@ class ScheduledRequestTest {
         .contains(SuspendReason.MANUAL_RESOLUTION);
 
     operator.resolve(WorkFilter.byKey(JANUARY), Evidence.notApplied(), AUDIT);
-    store.makeDue(january().id());
+    store.makeDue(january().workId());
     run();
 
     assertThat(january().state()).isEqualTo(WorkState.SUCCEEDED);

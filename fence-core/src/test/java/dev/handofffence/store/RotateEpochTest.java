@@ -42,7 +42,7 @@ class RotateEpochTest {
 
   @Test
   void rotation_replacesTheEpochAndRecordsActorAndReason() {
-    UUID next = store.rotateEpoch("deployer", "restored");
+    UUID next = store.rotateEpoch(AuditInfo.reason("restored").actor("deployer"));
 
     assertThat(store.epoch()).contains(next);
     assertThat(
@@ -53,7 +53,7 @@ class RotateEpochTest {
 
   @Test
   void rotationByANonOwner_explainsHowToActAsTheOwner() {
-    assertThatThrownBy(() -> WorkStore.of(database.runtime()).rotateEpoch("a", "b"))
+    assertThatThrownBy(() -> WorkStore.of(database.runtime()).rotateEpoch(AuditInfo.reason("b").actor("a")))
         .isInstanceOf(DataAccessException.class)
         .hasMessageContaining("SQLSTATE 42501")
         .hasMessageContaining("options=-c%20role=<owner>");
@@ -103,7 +103,7 @@ class RotateEpochTest {
               .sorted()
               .toList();
 
-      assertThatThrownBy(() -> store.rotateEpoch("a", "b", Duration.ZERO))
+      assertThatThrownBy(() -> store.rotateEpoch(AuditInfo.reason("b").actor("a"), Duration.ZERO))
           .isInstanceOf(FenceException.class)
           .hasMessageContainingAll("DUR406", pids.toString(), "nothing was changed");
     }
@@ -147,19 +147,19 @@ class RotateEpochTest {
 
   @Test
   void arguments_haveTheDocumentedLimits() {
-    assertThatThrownBy(() -> store.rotateEpoch("", "b")).hasMessageContainingAll("DUR100", "actor");
-    assertThatThrownBy(() -> store.rotateEpoch("a".repeat(201), "b"))
+    assertThatThrownBy(() -> store.rotateEpoch(AuditInfo.reason("b").actor(""))).hasMessageContainingAll("DUR100", "actor");
+    assertThatThrownBy(() -> store.rotateEpoch(AuditInfo.reason("b").actor("a".repeat(201))))
         .hasMessageContainingAll("DUR100", "actor");
-    assertThatThrownBy(() -> store.rotateEpoch("a", ""))
+    assertThatThrownBy(() -> store.rotateEpoch(AuditInfo.reason("").actor("a")))
         .hasMessageContainingAll("DUR100", "reason");
-    assertThatThrownBy(() -> store.rotateEpoch("a", "b".repeat(2001)))
+    assertThatThrownBy(() -> store.rotateEpoch(AuditInfo.reason("b".repeat(2001)).actor("a")))
         .hasMessageContainingAll("DUR100", "reason");
-    assertThatThrownBy(() -> store.rotateEpoch("a", "b", Duration.ofNanos(-1)))
+    assertThatThrownBy(() -> store.rotateEpoch(AuditInfo.reason("b").actor("a"), Duration.ofNanos(-1)))
         .hasMessageContainingAll("DUR100", "lockTimeout");
-    assertThatThrownBy(() -> store.rotateEpoch("a", "b", Duration.ofDays(1).plusNanos(1)))
+    assertThatThrownBy(() -> store.rotateEpoch(AuditInfo.reason("b").actor("a"), Duration.ofDays(1).plusNanos(1)))
         .hasMessageContainingAll("DUR100", "lockTimeout");
 
-    store.rotateEpoch("a".repeat(200), "b".repeat(2000), Duration.ofDays(1));
+    store.rotateEpoch(AuditInfo.reason("b".repeat(2000)).actor("a".repeat(200)), Duration.ofDays(1));
     assertThat(epochCount()).isEqualTo("2");
   }
 

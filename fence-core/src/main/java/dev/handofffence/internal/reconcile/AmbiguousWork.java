@@ -34,7 +34,7 @@ public final class AmbiguousWork {
     return workId;
   }
 
-  public String contractName() {
+  public String contract() {
     return row.get(CONTRACT.NAME);
   }
 

@@ -127,6 +127,6 @@ final class RunningWork<P, R> implements WorkContext<P, R> {
   /** Omits the scope, key and payload, which may identify a customer. */
   @Override
   public String toString() {
-    return "Work[id=" + id() + ", attempt=" + attempt() + "]";
+    return "Work[id=" + workId() + ", attempt=" + attempt() + "]";
   }
 }

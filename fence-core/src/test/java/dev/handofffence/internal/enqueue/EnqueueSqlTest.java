@@ -183,7 +183,7 @@ class EnqueueSqlTest {
       var results =
           new EnqueueCall(identityOf(database), EnqueueSql.LIBRARY_TRANSACTION, jobs)
               .run(connection);
-      return jobs.stream().map(job -> Objects.requireNonNull(results.get(job.workId()))).toList();
+      return jobs.stream().map(job -> Objects.requireNonNull(results.get(job.id()))).toList();
     }
   }
 }

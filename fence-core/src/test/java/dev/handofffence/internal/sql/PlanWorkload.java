@@ -496,7 +496,7 @@ final class PlanWorkload {
   /** Has a worker review a ready, a suspended and a running job. */
   private void failoverReview() {
     List<String> keys = List.of(send(work -> WorkExit.pending(newKey(), DAY)), enqueue());
-    List<UUID> jobs = keys.stream().map(key -> queue.find(CHARGE, key).orElseThrow().id()).toList();
+    List<UUID> jobs = keys.stream().map(key -> queue.find(CHARGE, key).orElseThrow().workId()).toList();
     jobs.forEach(job -> change(job, "failover_no = 0"));
     runDue();
     send(

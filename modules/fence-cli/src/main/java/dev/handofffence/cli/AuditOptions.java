@@ -13,7 +13,7 @@ class AuditOptions {
       required = true,
       paramLabel = "TEXT",
       description = "The reason, recorded for auditing.")
-  String reason;
+  private String reason;
 
   @Option(
       names = "--actor",
@@ -21,7 +21,7 @@ class AuditOptions {
       description = "The name recorded for auditing (default: the OS user).")
   private @Nullable String actor;
 
-  String actor() {
+  private String actor() {
     return actor == null ? System.getProperty("user.name") : actor;
   }
 

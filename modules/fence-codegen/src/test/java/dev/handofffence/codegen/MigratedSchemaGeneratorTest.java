@@ -89,7 +89,7 @@ class MigratedSchemaGeneratorTest {
                             .withName("org.jooq.meta.postgres.PostgresDatabase")
                             .withProperties(
                                 new Property()
-                                    .key("flyway.placeholders.owner")
+                                    .withKey("flyway.placeholders.owner")
                                     .withValue("shop"))
                             .withInputSchema("public"))
                     .withGenerate(new Generate().withSources(false))

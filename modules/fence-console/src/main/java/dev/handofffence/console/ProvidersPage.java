@@ -36,7 +36,7 @@ final class ProvidersPage implements Submission {
       FlowTarget target,
       List<String> contracts,
       Limit limit,
-      boolean overridden,
+      boolean isOverridden,
       int running,
       Optional<FlowWait> waiting)
       implements ProviderView {}

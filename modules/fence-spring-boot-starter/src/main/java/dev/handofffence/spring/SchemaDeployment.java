@@ -32,8 +32,7 @@ final class SchemaDeployment implements InitializingBean {
         Optional.ofNullable(schema.synchronousReplication())
             .ifPresent(
                 on ->
-                    store.declareSynchronousReplication(
-                        on, "application", "fence.schema.synchronous-replication"));
+                    store.declareSynchronousReplication(on, AuditInfo.reason("fence.schema.synchronous-replication").actor("application")));
         Optional.ofNullable(schema.detectSnapshots())
             .ifPresent(
                 on -> store.detectSnapshots(on, AuditInfo.reason("fence.schema.detect-snapshots").actor("application")));

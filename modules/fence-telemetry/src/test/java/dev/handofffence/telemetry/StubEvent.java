@@ -49,6 +49,6 @@ record StubEvent(
 
   @Override
   public Optional<Throwable> error() {
-    return failed ? code.map(IllegalStateException::new) : Optional.empty();
+    return hasFailed ? code.map(IllegalStateException::new) : Optional.empty();
   }
 }

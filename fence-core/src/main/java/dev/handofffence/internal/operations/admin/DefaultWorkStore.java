@@ -1,5 +1,8 @@
 package dev.handofffence.internal.operations.admin;
 
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.internal.operations.query.OperatorContext;
+import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.Encryption;
 import dev.handofffence.generated.tables.records.StoreRecord;
 import dev.handofffence.store.DatabaseRoles;
@@ -72,25 +75,28 @@ public final class DefaultWorkStore implements WorkStore {
   }
 
   @Override
-  public UUID rotateEpoch(String actor, String reason, Duration lockTimeout) {
-    return EpochRotation.rotate(dataSource, actor, reason, lockTimeout);
+  public UUID rotateEpoch(AuditInfo audit, Duration lockTimeout) {
+if (audit.commandId().isPresent()) {
+throw Arguments.invalid("rotateEpoch() activates a new epoch on every call, so it takes no command ID; use epoch() to see whether a call succeeded");
+}
+    return EpochRotation.rotate(dataSource, withDefaults(audit), lockTimeout);
   }
 
   @Override
-  public void declareSynchronousReplication(boolean synchronous, String actor, String reason) {
+  public void declareSynchronousReplication(boolean synchronous, AuditInfo audit) {
     FailoverDetection.configure(
-        dataSource, "synchronous", ReplicationSql.SET_SYNCHRONOUS, synchronous, actor, reason);
+        dataSource, "synchronous", ReplicationSql.SET_SYNCHRONOUS, synchronous, withDefaults(audit));
   }
 
   @Override
-  public void detectSnapshots(boolean enabled, String actor, String reason) {
+  public void detectSnapshots(boolean enabled, AuditInfo audit) {
     FailoverDetection.configure(
-        dataSource, "detectSnapshots", ReplicationSql.SET_DETECT_SNAPSHOTS, enabled, actor, reason);
+        dataSource, "detectSnapshots", ReplicationSql.SET_DETECT_SNAPSHOTS, enabled, withDefaults(audit));
   }
 
   @Override
-  public long encrypt(Encryption keys, String actor, String reason) {
-    return StoreEncryption.encrypt(dataSource, Objects.requireNonNull(keys, "keys"), actor, reason);
+  public long encrypt(Encryption keys, AuditInfo audit) {
+    return StoreEncryption.encrypt(dataSource, Objects.requireNonNull(keys, "keys"), withDefaults(audit));
   }
 
   @Override
@@ -109,13 +115,13 @@ public final class DefaultWorkStore implements WorkStore {
   }
 
   @Override
-  public boolean eraseWork(String scope, String contract, String key, String actor, String reason) {
-    return new Erasure(dataSource, scope, actor, reason).eraseWork(contract, key);
+  public boolean eraseWork(String scope, String contract, String key, AuditInfo audit) {
+    return new Erasure(dataSource, scope, withDefaults(audit)).eraseWork(contract, key);
   }
 
   @Override
-  public long eraseScope(String scope, String actor, String reason) {
-    return new Erasure(dataSource, scope, actor, reason).eraseScope();
+  public long eraseScope(String scope, AuditInfo audit) {
+    return new Erasure(dataSource, scope, withDefaults(audit)).eraseScope();
   }
 
   @Override
@@ -135,4 +141,8 @@ public final class DefaultWorkStore implements WorkStore {
   public List<Finding> diagnose(Duration maxTransactionAge) {
     return Doctor.diagnose(dataSource, roles.isPresent(), maxTransactionAge);
   }
+
+private AuditInfo withDefaults(AuditInfo audit) {
+return OperatorContext.withDefaults(dataSource, audit);
+}
 }

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.operations.admin;
 
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.generated.tables.records.StoreRecord;
@@ -28,9 +29,7 @@ final class EpochRotation {
 
   private EpochRotation() {}
 
-  static UUID rotate(DataSource owner, String actor, String reason, Duration lockTimeout) {
-    Arguments.length("actor", actor, 1, 200);
-    Arguments.length("reason", reason, 1, 2000);
+  static UUID rotate(DataSource owner, AuditInfo audit, Duration lockTimeout) {
     Arguments.between("lockTimeout", lockTimeout, Duration.ZERO, Duration.ofDays(1));
     // Only the row in durable.store has to be readable. An operator must be able to lock out old
     // processes even if another table or a trigger has been altered.
@@ -41,8 +40,8 @@ final class EpochRotation {
         new Binds()
             .set(EpochSql.EXPECTED, store.getActiveEpoch())
             .set(EpochSql.NEXT, next)
-            .set(CommandSql.ACTOR, actor)
-            .set(CommandSql.REASON, reason)
+            .set(CommandSql.ACTOR, audit.actor().orElseThrow())
+            .set(CommandSql.REASON, audit.reason())
             .set(StoreSql.LOCK_TIMEOUT, TimeUnit.MICROSECONDS.convert(lockTimeout));
     Rows storeRows =
         OwnerConnection.with(owner, "Rotating the epoch", connection -> execute(connection, binds));

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.operations.admin;
 
+import dev.handofffence.operator.AuditInfo;
 import static dev.handofffence.internal.operations.admin.RetentionSql.ERASED_SCOPE;
 import static dev.handofffence.internal.operations.admin.RetentionSql.ERASED_WORK;
 
@@ -22,15 +23,13 @@ final class Erasure {
   private final DataSource dataSource;
   private final Binds binds;
 
-  Erasure(DataSource dataSource, String scope, String actor, String reason) {
-    Arguments.length("actor", actor, 1, 200);
-    Arguments.length("reason", reason, 1, 2000);
+  Erasure(DataSource dataSource, String scope, AuditInfo audit) {
     this.dataSource = dataSource;
     this.binds =
         new Binds()
             .set(RetentionSql.SCOPE, Identifiers.check("scope", scope))
-            .set(RetentionSql.ACTOR, actor)
-            .set(RetentionSql.REASON, reason);
+            .set(RetentionSql.ACTOR, audit.actor().orElseThrow())
+            .set(RetentionSql.REASON, audit.reason());
   }
 
   /** Erases a job, and returns whether the job exists. */

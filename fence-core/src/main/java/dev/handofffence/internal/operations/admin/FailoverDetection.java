@@ -1,5 +1,6 @@
 package dev.handofffence.internal.operations.admin;
 
+import dev.handofffence.operator.AuditInfo;
 import static dev.handofffence.generated.Tables.FAILOVER;
 import static dev.handofffence.generated.Tables.SERVER;
 
@@ -20,10 +21,10 @@ final class FailoverDetection {
 
   /** Runs a script of {@link ReplicationSql} that turns a setting on or off. */
   static void configure(
-      DataSource owner, String name, Script setting, boolean enabled, String actor, String reason) {
+      DataSource owner, String name, Script setting, boolean enabled, AuditInfo audit) {
     Command command =
         Command.ofOwner(
-                SchemaInspection.of(owner).requireUsable(), "configure_failover", actor, reason)
+                SchemaInspection.of(owner).requireUsable(), "configure_failover", audit)
             .withArguments(name + "=" + enabled);
     RoundTrip change =
         new RoundTrip().add(setting, new Binds().set(ReplicationSql.ENABLED, enabled));

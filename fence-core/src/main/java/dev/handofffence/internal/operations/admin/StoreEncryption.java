@@ -1,5 +1,6 @@
 package dev.handofffence.internal.operations.admin;
 
+import dev.handofffence.operator.AuditInfo;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.handofffence.Encryption;
@@ -55,10 +56,10 @@ final class StoreEncryption {
     this.header = Envelope.header(keyId);
   }
 
-  static long encrypt(DataSource owner, Encryption keys, String actor, String reason) {
+  static long encrypt(DataSource owner, Encryption keys, AuditInfo audit) {
     StoreRecord store = verify(owner, keys);
     Command command =
-        Command.ofOwner(store, "encrypt", actor, reason)
+        Command.ofOwner(store, "encrypt", audit)
             .withArguments("keyId=" + Integer.toUnsignedString(keys.keyId()));
     return OwnerConnection.with(
         owner,

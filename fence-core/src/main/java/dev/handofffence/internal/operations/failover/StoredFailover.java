@@ -58,7 +58,7 @@ record StoredFailover(
 
   @Override
   public Optional<Instant> replayPeriodEndsAt() {
-    return sendsIntact
+    return hasIntactSends
         ? Optional.empty()
         : Optional.of(detectedAt.plus(TimeLimits.MIN_REPLAY_PERIOD));
   }
@@ -67,11 +67,11 @@ record StoredFailover(
   public List<String> evidence() {
     List<String> sentences = new ArrayList<>();
     sentences.add(
-        sendsIntact
+        hasIntactSends
             ? "No send was lost, so jobs that never ran continue."
             : "Sends may have been lost, so jobs that could have run are ambiguous.");
     sentences.add(answers());
-    if (lossless) {
+    if (isLossless) {
       sentences.add("No commit was lost: " + reason.orElse(""));
     } else if (!with(Answer.CONTRADICTS).isEmpty()) {
       sentences.add(

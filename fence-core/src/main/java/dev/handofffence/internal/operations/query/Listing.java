@@ -122,7 +122,7 @@ public final class Listing {
     boolean isLargeSet = candidates == Candidates.ALL || candidates == Candidates.SUCCEEDED;
     if (isLargeSet && filter.keyPrefix().isPresent()) {
       filter.scope().ifPresent(context::requireNotMoved);
-      List<Location> jobs = LocateSql.keyPrefix(context, filter, MAX_PREFIX_MATCHES + 1);
+      List<Location> jobs = LocateSql.byKeyPrefix(context, filter, MAX_PREFIX_MATCHES + 1);
       if (jobs.size() <= MAX_PREFIX_MATCHES) {
         return (cursor, size) -> examine(newest(jobs, cursor, size), size);
       }

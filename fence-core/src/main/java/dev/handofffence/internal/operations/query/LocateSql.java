@@ -67,8 +67,8 @@ final class LocateSql {
               .from(ALL_SCOPES)
               .limit(inline(OperatorContext.SCOPES_PER_QUERY + 1)));
 
-  private static final Statement KEYS = withKeyPrefix(ALL_WORK, noCondition());
-  private static final Statement KEYS_IN_SCOPE = withKeyPrefix(WORK, WORK.SCOPE_KEY.eq(SCOPE_KEY));
+  private static final Statement KEYS = byKeyPrefix(ALL_WORK, noCondition());
+  private static final Statement KEYS_IN_SCOPE = byKeyPrefix(WORK, WORK.SCOPE_KEY.eq(SCOPE_KEY));
 
   /**
    * The queries for the sets of candidates. A query may return more jobs than belong to its set.
@@ -125,7 +125,7 @@ final class LocateSql {
   }
 
   /** Returns up to {@code size} of the jobs whose keys have the filter's prefix, in any order. */
-  static List<Location> withKeyPrefix(OperatorContext context, WorkFilter filter, int size) {
+  static List<Location> byKeyPrefix(OperatorContext context, WorkFilter filter, int size) {
     Binds binds = SearchSql.binds(context, filter).set(PAGE_SIZE, size);
     Rows rows =
         filter.scope().isPresent()
@@ -195,7 +195,7 @@ final class LocateSql {
   }
 
   /** Uses a range, because a generic plan cannot use an index for a pattern that is a parameter. */
-  private static Statement withKeyPrefix(Table<?> table, Condition condition) {
+  private static Statement byKeyPrefix(Table<?> table, Condition condition) {
     Field<String> key = sameColumn(table, WORK.IDEMPOTENCY_KEY);
     Field<String> end =
         KEY_PREFIX.concat(

@@ -71,12 +71,16 @@ public record OperatorContext(
 
   /** Fills in the default actor and command ID. */
   public AuditInfo withDefaults(AuditInfo audit) {
+return withDefaults(dataSource, audit);
+}
+
+public static AuditInfo withDefaults(DataSource dataSource, AuditInfo audit) {
     return audit
-        .actor(audit.actor().orElseGet(this::currentRole))
+        .actor(audit.actor().orElseGet(() -> currentRole(dataSource)))
         .commandId(audit.commandId().orElseGet(() -> UUID.randomUUID().toString()));
   }
 
-  private String currentRole() {
+  private static String currentRole(DataSource dataSource) {
     return AutocommitConnection.withAnyIsolation(
         dataSource,
         "Reading the current role",

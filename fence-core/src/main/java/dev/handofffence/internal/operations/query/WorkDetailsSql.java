@@ -1,5 +1,7 @@
 package dev.handofffence.internal.operations.query;
 
+import dev.handofffence.Problem;
+import dev.handofffence.FenceException;
 import static dev.handofffence.generated.Tables.ATTEMPT_ERROR;
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.HANDOFF;
@@ -169,20 +171,12 @@ public final class WorkDetailsSql {
 
   public static WorkDetails details(OperatorContext context, WorkView work) {
     Results results = context.query(READ, ScopedSql.binds(work));
-    Optional<Row> job = results.of(JOB).optional();
+    Row job = results.of(JOB).optional().orElseThrow(() -> new FenceException(Problem.WORK_NOT_FOUND));
     Answer answer = context.answers(results.of(JOB)).get(work.workId());
-    Effect stored =
-        job.map(row -> row.get(WORK_STATE.EFFECT))
-            .map(text -> Enums.of(Effect.class, text))
-            .orElse(Effect.UNKNOWN);
-    return new Views.WorkDetails(
-        work,
-        work.isPurged() ? List.of() : oldestFirst(results.of(PERMITS), WorkDetailsSql::permit),
+    WorkView current = WorkViewSql.view(job, answer);
+return new Views.WorkDetails(current, current.isPurged() ? List.of() : oldestFirst(results.of(PERMITS), WorkDetailsSql::permit),
         oldestFirst(results.of(HISTORY), WorkDetailsSql::entry),
-        answer == null ? stored : answer.effect(),
-        answer == null
-            ? job.map(row -> row.get(WORK_STATE.REFERENCE))
-            : Optional.ofNullable(answer.reference()));
+        Optional.ofNullable(answer == null ? job.get(WORK_STATE.REFERENCE) : answer.reference()));
   }
 
   private static <T> List<T> oldestFirst(Rows newestFirst, Function<Row, T> mapper) {

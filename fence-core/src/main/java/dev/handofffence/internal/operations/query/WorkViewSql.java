@@ -141,7 +141,7 @@ public final class WorkViewSql {
     return rows.stream().map(row -> view(row, answers.get(row.get(WORK_STATE.WORK_ID)))).toList();
   }
 
-  private static WorkView view(Row row, @Nullable Answer answer) {
+  static WorkView view(Row row, @Nullable Answer answer) {
     WorkState state = WorkReader.state(row.get(WORK_STATE.STATE));
     boolean hasDueTime =
         state == WorkState.READY || state == WorkState.LEASED || state == WorkState.PENDING;

@@ -249,7 +249,6 @@ public final class Views {
       WorkView work,
       List<dev.handofffence.operator.PermitView> permits,
       List<dev.handofffence.operator.WorkHistoryEntry> history,
-      Effect effect,
       Optional<String> reference)
       implements dev.handofffence.operator.WorkDetails {
     public WorkDetails {

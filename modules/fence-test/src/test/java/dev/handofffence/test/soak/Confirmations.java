@@ -32,7 +32,7 @@ record Confirmations(Shop shop) {
   void failOver(Sender sender) {
     boolean isDeclared = shop.random.nextBoolean();
     shop.hasFaults = false;
-    shop.store().declareSynchronousReplication(isDeclared, "olga", "test");
+    shop.store().declareSynchronousReplication(isDeclared, AuditInfo.reason("test").actor("olga"));
     shop.database.startStandby();
     List<Instance> known = new ArrayList<>();
     for (int i = shop.random.nextInt(2); i >= 0; i--) {

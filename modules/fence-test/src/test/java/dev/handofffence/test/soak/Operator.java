@@ -101,7 +101,7 @@ final class Operator {
       return;
     }
     Optional<Effect> read =
-        reader.readsNext() ? Optional.of(reader.read(order).effect()) : Optional.empty();
+        reader.readsNext() ? Optional.of(reader.read(order).work().effect()) : Optional.empty();
     Evidence<String> finding = lookUp(order);
     CommandResult result = shop.operator().resolve(WorkFilter.byId(job.workId()), finding, AUDIT);
     note(order, "resolutions", finding, result);
@@ -122,7 +122,7 @@ final class Operator {
     CommandResult result = shop.operator().correct(WorkFilter.byId(job.workId()), finding, AUDIT);
     note(order, "corrections", finding, result);
     if (result.changed() > 0 && finding.reference().isEmpty()) {
-      shop.journal.require(reader.read(order).effect() == Effect.NO, order, "a correction failed");
+      shop.journal.require(reader.read(order).work().effect() == Effect.NO, order, "a correction failed");
     }
   }
 

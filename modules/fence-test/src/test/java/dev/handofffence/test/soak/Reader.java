@@ -50,7 +50,7 @@ record Reader(Shop shop) {
     WorkDetails after = read(order);
     shop.journal.log(order, "read %s, after %s %s".formatted(show(before), command, show(after)));
     shop.journal.require(
-        after.effect() == before.effect(), order, command + " changed the effect that was read");
+        after.work().effect() == before.work().effect(), order, command + " changed the effect that was read");
     Optional<Instant> window = before.work().repeatUntil();
     if (window.isPresent() && after.work().repeatUntil().isPresent()) {
       shop.journal.require(
@@ -61,6 +61,6 @@ record Reader(Shop shop) {
   }
 
   private static String show(WorkDetails job) {
-    return job.effect() + job.work().repeatUntil().map(time -> " until " + time).orElse("");
+    return job.work().effect() + job.work().repeatUntil().map(time -> " until " + time).orElse("");
   }
 }
