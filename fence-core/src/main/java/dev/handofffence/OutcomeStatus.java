@@ -1,8 +1,8 @@
 package dev.handofffence;
 
 /**
- * The result of {@link WorkQueue#reportOutcome}, with which the application reports an outcome that it
- * received from the provider.
+ * The result of {@link WorkQueue#reportOutcome}, with which the application reports an outcome that
+ * it received from the provider.
  */
 public enum OutcomeStatus {
   /** The outcome finished the job. */

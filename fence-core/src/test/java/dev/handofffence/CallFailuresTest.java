@@ -291,8 +291,7 @@ class CallFailuresTest {
     operator.retry(byId.includingCanceled(), AUDIT);
     operator.cancel(byId, AUDIT);
     makeOverdue(work);
-    WorkFilter byContract =
-        WorkFilter.all().contract(operator.list(byId, 1).get(0).contract());
+    WorkFilter byContract = WorkFilter.all().contract(operator.list(byId, 1).get(0).contract());
 
     for (WorkFilter filter : List.of(byId, byContract)) {
       assertThat(operator.failingCalls(filter, 10))

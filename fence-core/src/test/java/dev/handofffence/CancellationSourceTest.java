@@ -148,8 +148,7 @@ class CancellationSourceTest {
     source.cancelAfter(Duration.ofMillis(100));
     await().atMost(Duration.ofMinutes(5)).until(source.token()::isCanceled);
 
-    closed.forEach(
-        (token, wasCanceled) -> assertThat(token.isCanceled()).isEqualTo(wasCanceled));
+    closed.forEach((token, wasCanceled) -> assertThat(token.isCanceled()).isEqualTo(wasCanceled));
   }
 
   @Test

@@ -7,11 +7,11 @@ import static dev.handofffence.fixture.EnqueueFixture.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.EnqueueFixture;
 import dev.handofffence.fixture.Waits;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.store.WorkStore;
 import java.sql.SQLException;
 import java.util.List;
@@ -141,7 +141,8 @@ class IsolationLevelsTest {
   }
 
   private void rotateEpoch() {
-    WorkStore.of(fixture.database().owner()).rotateEpoch(AuditInfo.reason("restored").actor("dora"));
+    WorkStore.of(fixture.database().owner())
+        .rotateEpoch(AuditInfo.reason("restored").actor("dora"));
   }
 
   private WorkQueue in(CallerSession caller) {

@@ -94,7 +94,8 @@ class WorkDefinitionTest {
     Work<String, String> job = run(definition);
     assertThat(job.state()).isEqualTo(WorkState.SUSPENDED);
 
-    store.change("dispatch", job.workId(), "reconcile_at = clock_timestamp() - interval '1 second'");
+    store.change(
+        "dispatch", job.workId(), "reconcile_at = clock_timestamp() - interval '1 second'");
 
     assertThat(run(definition).result()).contains(result);
     assertThat(completions).containsExactly(Effect.YES);

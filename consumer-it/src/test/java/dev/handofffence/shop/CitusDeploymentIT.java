@@ -4,10 +4,10 @@ import static dev.handofffence.testing.CitusNode.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkQueue;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.testing.CitusNode;
@@ -52,7 +52,11 @@ class CitusDeploymentIT {
     assertOrderIsPaid();
     assertThat(
             WorkStore.of(shop.dataSource("retention"))
-                .eraseWork("default", "charge-card", "order-" + order, AuditInfo.reason("test").actor("test")))
+                .eraseWork(
+                    "default",
+                    "charge-card",
+                    "order-" + order,
+                    AuditInfo.reason("test").actor("test")))
         .isTrue();
   }
 
@@ -153,7 +157,8 @@ class CitusDeploymentIT {
       assertNamesDataNode(store::deploy);
       assertNamesDataNode(store::storeId);
       assertNamesDataNode(store::epoch);
-      assertNamesDataNode(() -> store.eraseScope("default", AuditInfo.reason("test").actor("test")));
+      assertNamesDataNode(
+          () -> store.eraseScope("default", AuditInfo.reason("test").actor("test")));
       assertNamesDataNode(() -> WorkQueue.of(source));
       assertNamesDataNode(() -> queue.enqueueAndCommit(request));
       assertNamesDataNode(() -> queue.find(ChargeCard.CONTRACT, "order"));

@@ -5,8 +5,8 @@ import static dev.handofffence.shop.db.Tables.ORDERS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.WorkQueue;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.testing.PostgresServer;
 import dev.handofffence.worker.Worker;

@@ -27,8 +27,7 @@ public final class Preview {
   }
 
   /**
-   * Creates a preview with immutable copies of its arguments, for {@link
-   * CommandResult#preview}.
+   * Creates a preview with immutable copies of its arguments, for {@link CommandResult#preview}.
    *
    * @param jobs the jobs and their revisions
    * @param counts the number of jobs by label; the copy is sorted by label

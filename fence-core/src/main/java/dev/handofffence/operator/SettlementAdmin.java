@@ -34,7 +34,8 @@ public interface SettlementAdmin {
    *     has changed in these cases. DUR118 if a job stays locked for ten seconds
    * @throws java.io.UncheckedIOException if a temporary file cannot be written or read
    */
-  SettlementResult applyReport(Settlement settlement, Stream<SettlementLine> lines, AuditInfo audit);
+  SettlementResult applyReport(
+      Settlement settlement, Stream<SettlementLine> lines, AuditInfo audit);
 
   /**
    * {@return up to 1,000 unacknowledged operations that match no job, oldest first} An operation

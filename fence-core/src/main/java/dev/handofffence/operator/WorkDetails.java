@@ -1,6 +1,5 @@
 package dev.handofffence.operator;
 
-import dev.handofffence.Effect;
 import java.util.List;
 import java.util.Optional;
 

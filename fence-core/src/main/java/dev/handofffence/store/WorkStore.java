@@ -1,10 +1,10 @@
 package dev.handofffence.store;
 
-import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.Encryption;
 import dev.handofffence.FenceException;
 import dev.handofffence.internal.operations.admin.DefaultWorkStore;
 import dev.handofffence.internal.store.TimeLimits;
+import dev.handofffence.operator.AuditInfo;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -206,8 +206,8 @@ public interface WorkStore {
    * @param scope the job's scope
    * @param contract the name of the job's contract
    * @param key the job's key
-   * @param audit the reason and the actor; kept until retention removes it along with the
-   *     records of operator commands
+   * @param audit the reason and the actor; kept until retention removes it along with the records
+   *     of operator commands
    * @return false if there is no such job
    * @throws FenceException DUR425 if the job is unfinished, has a completion callback that has yet
    *     to run, or has an unacknowledged conflict; DUR100 if an argument is invalid
@@ -222,8 +222,8 @@ public interface WorkStore {
    * <p>Commits after each batch of up to 1,000 jobs. If the call fails, repeat it.
    *
    * @param scope the scope to erase
-   * @param audit the reason and the actor; kept until retention removes it along with the
-   *     records of operator commands
+   * @param audit the reason and the actor; kept until retention removes it along with the records
+   *     of operator commands
    * @return the number of jobs that this call erased
    * @throws FenceException DUR113 if the scope does not exist; DUR425 if it has not moved, and is
    *     not disabled or has unfinished jobs or unacknowledged conflicts; DUR100 if an argument is

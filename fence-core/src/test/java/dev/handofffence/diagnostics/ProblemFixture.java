@@ -6,7 +6,6 @@ import static dev.handofffence.fixture.OperatorCommands.jobFilter;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.Evidence;
 import dev.handofffence.FenceException;
@@ -29,6 +28,7 @@ import dev.handofffence.fixture.GatedConnections;
 import dev.handofffence.fixture.Keys;
 import dev.handofffence.fixture.ScopedRows;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.SuspendReason;
@@ -127,14 +127,18 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   Problem enqueueWithoutKeys() {
-    WorkStore.of(database.owner()).encrypt(new Keys().original(), AuditInfo.reason("test").actor("olga"));
+    WorkStore.of(database.owner())
+        .encrypt(new Keys().original(), AuditInfo.reason("test").actor("olga"));
     return thrownBy(() -> queue().enqueueAndCommit(SEND.request("c", "a note")));
   }
 
   Problem encryptWithAnotherDigestKey() {
-    WorkStore.of(database.owner()).encrypt(new Keys().original(), AuditInfo.reason("test").actor("olga"));
+    WorkStore.of(database.owner())
+        .encrypt(new Keys().original(), AuditInfo.reason("test").actor("olga"));
     return thrownBy(
-        () -> WorkStore.of(database.owner()).encrypt(new Keys().original(), AuditInfo.reason("test").actor("olga")));
+        () ->
+            WorkStore.of(database.owner())
+                .encrypt(new Keys().original(), AuditInfo.reason("test").actor("olga")));
   }
 
   Problem enqueueInAnotherStore() {
@@ -228,7 +232,10 @@ final class ProblemFixture implements AutoCloseable {
 
   Problem eraseActiveScope() {
     enqueue();
-    return thrownBy(() -> WorkStore.of(database.retention()).eraseScope(SCOPE, AuditInfo.reason("request").actor("olga")));
+    return thrownBy(
+        () ->
+            WorkStore.of(database.retention())
+                .eraseScope(SCOPE, AuditInfo.reason("request").actor("olga")));
   }
 
   Problem payloadOfAnErasedJob() {

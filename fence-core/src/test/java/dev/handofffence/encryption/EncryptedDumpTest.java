@@ -201,7 +201,9 @@ class EncryptedDumpTest {
 
   @Test
   void serverLog_containsNoMarker() throws IOException {
-    WorkStore.of(database).deploy().encrypt(keys.original(), AuditInfo.reason("test").actor("olga"));
+    WorkStore.of(database)
+        .deploy()
+        .encrypt(keys.original(), AuditInfo.reason("test").actor("olga"));
     sql("ALTER DATABASE postgres SET log_statement = 'all'");
 
     writeMarkers(WorkQueue.builder(database).encryption(keys.original()).build(), "after");

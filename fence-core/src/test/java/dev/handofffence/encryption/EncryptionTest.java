@@ -88,9 +88,11 @@ class EncryptionTest {
               IntStream.range(0, 120).mapToObj(n -> CHARGE.request("o" + n, "p" + n)).toList());
     }
 
-    assertThatThrownBy(() -> owner.encrypt(keys.withoutOldKey(), AuditInfo.reason("test").actor("olga")))
+    assertThatThrownBy(
+            () -> owner.encrypt(keys.withoutOldKey(), AuditInfo.reason("test").actor("olga")))
         .hasMessageContaining("DUR435");
-    assertThat(owner.encrypt(keys.rotated(), AuditInfo.reason("test").actor("olga"))).isEqualTo(240);
+    assertThat(owner.encrypt(keys.rotated(), AuditInfo.reason("test").actor("olga")))
+        .isEqualTo(240);
     assertThat(owner.encrypt(keys.rotated(), AuditInfo.reason("test").actor("olga"))).isZero();
     assertThat(queue(keys.withoutOldKey()).scope("b").find(CHARGE, "o119").orElseThrow().payload())
         .isEqualTo("p119");
@@ -103,7 +105,8 @@ class EncryptionTest {
         var sql = tx.createStatement()) {
       tx.setAutoCommit(false);
       sql.execute("SELECT FROM durable.work FOR NO KEY UPDATE");
-      assertThat(owner.encrypt(keys.original(), AuditInfo.reason("test").actor("olga"))).isEqualTo(2);
+      assertThat(owner.encrypt(keys.original(), AuditInfo.reason("test").actor("olga")))
+          .isEqualTo(2);
       assertThat(queue(keys.original()).enqueueAndCommit(ORDER).isDuplicate()).isTrue();
       tx.rollback();
     }
@@ -164,7 +167,9 @@ class EncryptionTest {
     try (Connection tx = store.runtime().getConnection()) {
       tx.setAutoCommit(false);
       store.queue().in(tx).enqueue(ORDER);
-      var encrypting = Background.start(() -> owner.encrypt(keys.original(), AuditInfo.reason("test").actor("olga")));
+      var encrypting =
+          Background.start(
+              () -> owner.encrypt(keys.original(), AuditInfo.reason("test").actor("olga")));
       Waits.untilWaiting(store.database, 1);
       tx.commit();
 
@@ -238,7 +243,8 @@ class EncryptionTest {
     WorkFilter job = WorkFilter.byKey("order-1");
     AuditInfo audit = AuditInfo.reason("looked up").commandId("ticket-1");
 
-    assertThatThrownBy(() -> store.queue().reportOutcome(CHARGE, "op-1", Evidence.applied("receipt")))
+    assertThatThrownBy(
+            () -> store.queue().reportOutcome(CHARGE, "op-1", Evidence.applied("receipt")))
         .hasMessageContaining("DUR435");
     assertThatThrownBy(() -> store.operator().resolve(job, Evidence.applied("receipt"), audit))
         .hasMessageContaining("DUR435");
@@ -347,7 +353,10 @@ class EncryptionTest {
         .hasNoCause();
     assertThatThrownBy(() -> TinkEncryption.parse(System.getenv("UNSET_DATA_KEYS"), ""))
         .hasMessageContainingAll("DUR100", "dataKeys", "null");
-    assertThatThrownBy(() -> WorkStore.of(store.runtime()).encrypt(keys.original(), AuditInfo.reason("test").actor("olga")))
+    assertThatThrownBy(
+            () ->
+                WorkStore.of(store.runtime())
+                    .encrypt(keys.original(), AuditInfo.reason("test").actor("olga")))
         .hasMessageContaining("owner");
     assertThat(store.queue().enqueueAndCommit(ORDER).isDuplicate()).isFalse();
   }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.Encryption;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.TinkEncryption;
@@ -14,6 +13,7 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Keys;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;

@@ -180,8 +180,7 @@ class TamperingTest {
   private void assertFound(Map<String, String> labels, UUID... jobs) {
     for (WorkFilter filter :
         List.of(
-            WorkFilter.all().labelValue("alice"),
-            WorkFilter.all().label("customer", "alice"))) {
+            WorkFilter.all().labelValue("alice"), WorkFilter.all().label("customer", "alice"))) {
       assertThat(operator.list(filter, 9)).map(WorkView::workId).containsExactlyInAnyOrder(jobs);
     }
     for (UUID job : jobs) {
@@ -223,7 +222,8 @@ class TamperingTest {
 
   private void encrypt() {
     store.workStore().encrypt(keys.original(), AuditInfo.reason("test").actor("olga"));
-    assertThat(store.workStore().encrypt(keys.original(), AuditInfo.reason("test").actor("olga"))).isZero();
+    assertThat(store.workStore().encrypt(keys.original(), AuditInfo.reason("test").actor("olga")))
+        .isZero();
   }
 
   private WorkView view(UUID id) {

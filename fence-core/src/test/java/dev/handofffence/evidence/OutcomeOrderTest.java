@@ -133,9 +133,11 @@ class OutcomeOrderTest {
       tx.rollback();
       queue.reportOutcome(payment.contract, payment.providerKey(), "pi_1", providerOutcome);
       tx.commit();
-      assertThat(queue.reportOutcome(payment.contract, payment.providerKey(), "pi_1", providerOutcome))
+      assertThat(
+              queue.reportOutcome(payment.contract, payment.providerKey(), "pi_1", providerOutcome))
           .isEqualTo(OutcomeStatus.DUPLICATE);
-      queue.reportOutcome(payment.contract, payment.providerKey(), "pi_0", Evidence.rejected("stale"));
+      queue.reportOutcome(
+          payment.contract, payment.providerKey(), "pi_0", Evidence.rejected("stale"));
       tx.commit();
     }
   }

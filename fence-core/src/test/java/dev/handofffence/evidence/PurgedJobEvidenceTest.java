@@ -7,7 +7,6 @@ import static dev.handofffence.evidence.Bank.Reply.TIME_OUT;
 import static dev.handofffence.evidence.Shop.ORDER;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
 import dev.handofffence.OutcomeStatus;
@@ -15,6 +14,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.evidence.Bank.Operation;
 import dev.handofffence.evidence.Shop.Channel;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkOperator;
 import java.time.Duration;
@@ -189,7 +189,9 @@ class PurgedJobEvidenceTest {
     shop.attempt(ORDER);
     purge();
 
-    shop.store.workStore().eraseWork(Store.SCOPE, Shop.CONTRACT, ORDER, AuditInfo.reason("requested").actor("anna"));
+    shop.store
+        .workStore()
+        .eraseWork(Store.SCOPE, Shop.CONTRACT, ORDER, AuditInfo.reason("requested").actor("anna"));
 
     assertThat(shop.webhook(shop.bank.first(ORDER), Shop.Match.BY_REFERENCE))
         .isEqualTo(OutcomeStatus.NOT_FOUND);

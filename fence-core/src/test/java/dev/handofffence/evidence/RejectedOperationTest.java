@@ -2,7 +2,6 @@ package dev.handofffence.evidence;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
 import dev.handofffence.OutcomeStatus;
@@ -10,6 +9,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.AuditInfo;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AutoClose;
@@ -48,7 +48,10 @@ class RejectedOperationTest {
     payment.runDue();
     assertThat(payment.details().work().effect()).isEqualTo(effect);
     String scope = payment.work().scope();
-    store.workStore().eraseWork(scope, payment.contract.name(), "order", AuditInfo.reason("request").actor("olga"));
+    store
+        .workStore()
+        .eraseWork(
+            scope, payment.contract.name(), "order", AuditInfo.reason("request").actor("olga"));
 
     assertThat(ledger).containsExactly("pi_2");
     assertThat(payment.work().isPurged()).isTrue();

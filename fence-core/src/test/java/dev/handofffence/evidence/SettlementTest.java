@@ -362,7 +362,8 @@ class SettlementTest {
     assertThatThrownBy(() -> settlements.applyReport(ALWAYS.inScope("d"), Stream.of(line), AUDIT))
         .hasMessageContaining("DUR113");
     assertThatThrownBy(
-            () -> settlements.applyReport(Settlement.of("refnud", time, END), Stream.of(line), AUDIT))
+            () ->
+                settlements.applyReport(Settlement.of("refnud", time, END), Stream.of(line), AUDIT))
         .hasMessageContainingAll("DUR100", "refnud");
     assertThatThrownBy(() -> Settlement.of("refund", time, time)).hasMessageContaining("DUR100");
     assertThat(rows()).isEqualTo(before);

@@ -233,7 +233,8 @@ final class Shop implements AutoCloseable {
   OutcomeStatus webhook(Operation operation, Match match, Bank.Status status) {
     tick();
     return match == Match.BY_PROVIDER_KEY
-        ? queue.reportOutcome(deployed, operation.providerKey, operation.reference, evidence(status))
+        ? queue.reportOutcome(
+            deployed, operation.providerKey, operation.reference, evidence(status))
         : queue.reportOutcome(deployed, operation.reference, evidence(status));
   }
 

@@ -12,13 +12,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.Effect;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Waits;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FailoverAdmin;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.FailoverView.Answer;

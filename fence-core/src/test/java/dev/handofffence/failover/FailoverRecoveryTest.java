@@ -12,13 +12,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
-import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.Effect;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.Work;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.Consequence;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.FailoverView.Kind;

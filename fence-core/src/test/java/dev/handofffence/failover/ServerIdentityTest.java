@@ -2,11 +2,11 @@ package dev.handofffence.failover;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.worker.RunResult;
@@ -45,7 +45,8 @@ class ServerIdentityTest {
   @ParameterizedTest
   @ValueSource(strings = {"pg_current_wal_lsn", "pg_control_system"})
   void valueThatIsHiddenAndExposedAgain_isNoFailover(String function) {
-    WorkStore.of(store.database.owner()).detectSnapshots(true, AuditInfo.reason("test").actor("test"));
+    WorkStore.of(store.database.owner())
+        .detectSnapshots(true, AuditInfo.reason("test").actor("test"));
     store.database.execute(
         "UPDATE durable.server_start SET server_started_at = '2000-01-01'"); // a clean restart
 

@@ -6,9 +6,9 @@ import static dev.handofffence.WorkState.SUSPENDED;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.Problem;
 import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FailoverView.Kind;
 import dev.handofffence.testing.PostgresCluster;
 import dev.handofffence.worker.Worker;

@@ -3,7 +3,6 @@ package dev.handofffence.handoff;
 import static dev.handofffence.fixture.ApplicationSchema.record;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
@@ -13,6 +12,7 @@ import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.RunningJob;
 import dev.handofffence.fixture.Waits;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.store.WorkStore;
 import java.util.ArrayList;
 import java.util.List;
@@ -109,7 +109,8 @@ class EpochRotationTest extends HandoffFixture {
   }
 
   private UUID rotate() {
-    return WorkStore.of(database.owner()).rotateEpoch(AuditInfo.reason("restored").actor("deployer"));
+    return WorkStore.of(database.owner())
+        .rotateEpoch(AuditInfo.reason("restored").actor("deployer"));
   }
 
   private UUID epoch() {

@@ -78,8 +78,7 @@ class ApprovedCommandTest {
         .hasMessageContaining("DUR132");
     assertThatThrownBy(() -> store.operator().cancel(key, AUDIT)).hasMessageContaining("DUR132");
 
-    assertThat(
-            store.operator().resolve(key.scope(billing.scope), Evidence.applied("ch_1"), AUDIT))
+    assertThat(store.operator().resolve(key.scope(billing.scope), Evidence.applied("ch_1"), AUDIT))
         .hasToString("1 changed");
   }
 

@@ -212,10 +212,7 @@ class AuditTrailTest {
   }
 
   private void commandsOnTheStore() {
-    verify(
-        "WorkStore.eraseScope",
-        "erase_scope",
-        audit -> owner.eraseScope("acme", audit));
+    verify("WorkStore.eraseScope", "erase_scope", audit -> owner.eraseScope("acme", audit));
     verify(
         "WorkStore.eraseWork",
         "erase_work",
@@ -229,10 +226,7 @@ class AuditTrailTest {
         "synchronous=false",
         audit -> owner.declareSynchronousReplication(false, audit));
 
-    verify(
-        "WorkStore.rotateEpoch",
-        "epoch_activated",
-        audit -> owner.rotateEpoch(audit));
+    verify("WorkStore.rotateEpoch", "epoch_activated", audit -> owner.rotateEpoch(audit));
 
     FailoverAdmin failovers = operator.failovers();
     store.database.execute("UPDATE durable.server SET timeline = 0; SELECT durable.check_server()");
@@ -248,10 +242,7 @@ class AuditTrailTest {
         "WorkerAdmin.disconnect",
         "worker=" + gone,
         audit -> operator.workers().disconnect(gone, audit));
-    verify(
-        "WorkStore.encrypt",
-        "keyId=",
-        audit -> owner.encrypt(new Keys().original(), audit));
+    verify("WorkStore.encrypt", "keyId=", audit -> owner.encrypt(new Keys().original(), audit));
 
     RetentionPolicy policy = RetentionPolicy.of(Duration.ofDays(30), Duration.ofDays(400));
     WorkStore.of(store.database.retention()).purge(policy, TIMEOUT);

@@ -89,8 +89,7 @@ class BusinessIdentityTest {
     assertThat(keys(OF_ALICE.key("gift"))).isEmpty();
     assertThat(keys(OF_ALICE.keyPrefix("ow"))).containsExactly("own");
     assertThat(keys(OF_ALICE.state(WorkState.FAILED))).isEmpty();
-    assertThat(keys(WorkFilter.all().labelValue(ALICE)))
-        .containsExactly("abroad", "gift", "own");
+    assertThat(keys(WorkFilter.all().labelValue(ALICE))).containsExactly("abroad", "gift", "own");
     assertThat(keys(WorkFilter.all().labelValue("alice"))).isEmpty();
   }
 
@@ -144,7 +143,9 @@ class BusinessIdentityTest {
     run("order", WorkExit.succeeded("ok"));
     WorkView job = operator.list(OF_ALICE, 1).get(0);
 
-    store.workStore().eraseWork(job.scope(), CHARGE.name(), "order", AuditInfo.reason("request").actor("olga"));
+    store
+        .workStore()
+        .eraseWork(job.scope(), CHARGE.name(), "order", AuditInfo.reason("request").actor("olga"));
 
     assertThat(keys(OF_ALICE)).isEmpty();
     assertThat(operator.descriptions(operator.list(WorkFilter.byKey("order"), 1))).isEmpty();

@@ -39,7 +39,9 @@ class HistoryExportTest {
     run("lost", WorkExit.ambiguous("timeout"));
     operator.resolve(WorkFilter.byKey("lost"), Evidence.applied("ok"), AUDIT);
     run("erased", WorkExit.succeeded("ok"));
-    store.workStore().eraseWork("default", "charge", "erased", AuditInfo.reason("request").actor("olga"));
+    store
+        .workStore()
+        .eraseWork("default", "charge", "erased", AuditInfo.reason("request").actor("olga"));
     operator.flow().pause(FlowTarget.ofContract("charge"), AUDIT);
     operator
         .settlements()

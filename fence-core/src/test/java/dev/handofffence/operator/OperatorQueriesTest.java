@@ -64,8 +64,7 @@ class OperatorQueriesTest {
     assertThat(ids(all)).containsExactlyInAnyOrder(ready, leased, manual, undecodable, done);
     assertThat(ids(all.state(WorkState.READY))).containsExactly(ready);
     assertThat(ids(all.state(WorkState.LEASED))).containsExactly(leased);
-    assertThat(ids(all.state(WorkState.SUSPENDED)))
-        .containsExactlyInAnyOrder(manual, undecodable);
+    assertThat(ids(all.state(WorkState.SUSPENDED))).containsExactlyInAnyOrder(manual, undecodable);
     assertThat(ids(all.code("manual_resolution"))).containsExactly(manual);
     assertThat(ids(all.state(WorkState.SUCCEEDED))).containsExactly(done);
     assertThat(ids(all.state(WorkState.FAILED))).isEmpty();

@@ -132,8 +132,7 @@ class WorkOperatorTest {
 
     assertThat(ids(prefix)).containsExactlyInAnyOrder(first, second);
     assertThat(operator.cancel(prefix, AuditInfo.reason("test data")).changed()).isEqualTo(2);
-    assertThat(ids(prefix.status(WorkStatus.CANCELED)))
-        .containsExactlyInAnyOrder(first, second);
+    assertThat(ids(prefix.status(WorkStatus.CANCELED))).containsExactlyInAnyOrder(first, second);
   }
 
   @Test
@@ -248,8 +247,7 @@ class WorkOperatorTest {
     assertThat(operator.retry(byKey("order-1"), AUDIT).refused())
         .containsExactly(Map.entry(Problem.EVIDENCE_REQUIRED, 1L));
 
-    operator.resolve(
-        byState(WorkState.SUSPENDED).key("order-1"), Evidence.applied("ch_17"), AUDIT);
+    operator.resolve(byState(WorkState.SUSPENDED).key("order-1"), Evidence.applied("ch_17"), AUDIT);
 
     assertThat(store.queue().scope("tenant-a").find(charge, "order-1").orElseThrow().result())
         .contains("ch_17");

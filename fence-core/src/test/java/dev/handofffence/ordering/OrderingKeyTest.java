@@ -334,7 +334,9 @@ class OrderingKeyTest {
     runAll();
     assertThat(view("first").orderingKey()).contains("account-1");
 
-    store.workStore().eraseWork("default", "debit", "first", AuditInfo.reason("request").actor("olga"));
+    store
+        .workStore()
+        .eraseWork("default", "debit", "first", AuditInfo.reason("request").actor("olga"));
 
     assertThat(view("first").orderingKey()).isEmpty();
   }

@@ -89,7 +89,8 @@ class MovedScopeTest {
             () -> queue.cancel(CHARGE, "delayed"),
             () -> queue.reschedule(CHARGE, "delayed", now),
             () -> queue.reportOutcome(CHARGE, SCOPE + "/pending", Evidence.applied("paid")),
-            () -> queue.reportOutcome(CHARGE, UUID.randomUUID(), "unknown", Evidence.applied("paid")),
+            () ->
+                queue.reportOutcome(CHARGE, UUID.randomUUID(), "unknown", Evidence.applied("paid")),
             () ->
                 queue.schedule(
                     Schedule.every(Duration.ofDays(1), CHARGE.request("other", "other"))),
@@ -118,7 +119,11 @@ class MovedScopeTest {
             () -> operator.settlements().applyReport(report.inScope(SCOPE), Stream.empty(), SPLIT),
             () ->
                 WorkStore.of(database.retention())
-                    .eraseWork(SCOPE, CHARGE.name(), "succeeded", AuditInfo.reason("request").actor("olga")))
+                    .eraseWork(
+                        SCOPE,
+                        CHARGE.name(),
+                        "succeeded",
+                        AuditInfo.reason("request").actor("olga")))
         .forEach(call -> assertRefused(Problem.SCOPE_MOVED, call));
     assertThatThrownBy(() -> Tenants.sql(database.runtime(), "SELECT durable.read_scope('moves')"))
         .hasMessageContaining("DUR428");
@@ -386,7 +391,10 @@ class MovedScopeTest {
     tenants.fill(owner, SCOPE);
     operator.markScopeMoved(SCOPE, SPLIT);
 
-    assertThat(WorkStore.of(database.retention()).eraseScope(SCOPE, AuditInfo.reason("split").actor("olga"))).isEqualTo(11);
+    assertThat(
+            WorkStore.of(database.retention())
+                .eraseScope(SCOPE, AuditInfo.reason("split").actor("olga")))
+        .isEqualTo(11);
 
     assertRefused(Problem.INVALID_REQUEST, () -> operator.unmarkScopeMoved(SCOPE, SPLIT));
     assertRefused(Problem.SCOPE_MOVED, () -> queue.enqueueAndCommit(request("succeeded")));

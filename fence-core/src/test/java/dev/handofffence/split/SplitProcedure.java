@@ -7,10 +7,10 @@ import static dev.handofffence.split.Tenants.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
@@ -78,7 +78,9 @@ final class SplitProcedure {
           assertRefused(
               Problem.SCOPE_MOVED,
               () -> WorkQueue.of(former).scope(scope).enqueueAndCommit(request("succeeded")));
-          assertThat(WorkStore.of(former).eraseScope(scope, AuditInfo.reason("split").actor("olga"))).isEqualTo(11);
+          assertThat(
+                  WorkStore.of(former).eraseScope(scope, AuditInfo.reason("split").actor("olga")))
+              .isEqualTo(11);
           assertRefused(
               Problem.SCOPE_MOVED,
               () -> WorkQueue.of(former).scope(scope).enqueueAndCommit(request("succeeded")));

@@ -9,11 +9,11 @@ import static dev.handofffence.split.Tenants.sql;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.Problem;
 import dev.handofffence.Schedule;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.store.WorkStore.Finding;
@@ -60,7 +60,8 @@ class SplitTest {
     DataSource stale = copy();
     tenants.runOnce(original);
     queue.cancel(CHARGE, "canceled");
-    WorkStore.of(original).eraseWork("moves", CHARGE.name(), "sent", AuditInfo.reason("request").actor("olga"));
+    WorkStore.of(original)
+        .eraseWork("moves", CHARGE.name(), "sent", AuditInfo.reason("request").actor("olga"));
     queue.enqueueAndCommit(request("late"));
     WorkOperator.of(original).markScopeMoved("moves", SPLIT);
 

@@ -164,9 +164,7 @@ final class Tenants {
     assertThat(queue.reportOutcome(CHARGE, scope + "/pending", Evidence.applied("paid")))
         .isNotEqualTo(OutcomeStatus.NOT_FOUND);
     assertThat(
-            operator
-                .resolve(jobs.key("ambiguous"), Evidence.applied("\"paid\""), SPLIT)
-                .refused())
+            operator.resolve(jobs.key("ambiguous"), Evidence.applied("\"paid\""), SPLIT).refused())
         .isEmpty();
     await()
         .atMost(TIMEOUT)

@@ -50,15 +50,23 @@ class ErasureTest {
             .split(" ", -1);
     assertThat(contents("acme")).contains(secrets);
 
-    assertThat(store.eraseWork("acme", CHARGE.name(), "order-1", AuditInfo.reason("request 4711").actor("olga"))).isTrue();
-    assertThat(store.eraseWork("acme", CHARGE.name(), "order-1", AuditInfo.reason("repeated").actor("olga"))).isTrue();
+    assertThat(
+            store.eraseWork(
+                "acme", CHARGE.name(), "order-1", AuditInfo.reason("request 4711").actor("olga")))
+        .isTrue();
+    assertThat(
+            store.eraseWork(
+                "acme", CHARGE.name(), "order-1", AuditInfo.reason("repeated").actor("olga")))
+        .isTrue();
 
     assertThat(contents("acme"))
         .doesNotContain(secrets)
         .contains("olga", "request 4711")
         .doesNotContain("repeated");
     assertThat(queue.enqueueAndCommit(request).isDuplicate()).isTrue();
-    assertThat(store.eraseWork("acme", "other", "order-1", AuditInfo.reason("request").actor("olga"))).isFalse();
+    assertThat(
+            store.eraseWork("acme", "other", "order-1", AuditInfo.reason("request").actor("olga")))
+        .isFalse();
   }
 
   @Test
@@ -147,7 +155,8 @@ class ErasureTest {
 
   /** Erases the job that {@link ScopedRows#insert} creates. */
   private void eraseJob() {
-    assertThat(store.eraseWork("acme", "c", "k", AuditInfo.reason("request").actor("olga"))).isTrue();
+    assertThat(store.eraseWork("acme", "c", "k", AuditInfo.reason("request").actor("olga")))
+        .isTrue();
   }
 
   private long eraseScope() {

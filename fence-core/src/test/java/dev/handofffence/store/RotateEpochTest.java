@@ -4,7 +4,6 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.FenceException;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkQueue;
@@ -15,6 +14,7 @@ import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.SqlProbe;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
+import dev.handofffence.operator.AuditInfo;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -53,7 +53,8 @@ class RotateEpochTest {
 
   @Test
   void rotationByANonOwner_explainsHowToActAsTheOwner() {
-    assertThatThrownBy(() -> WorkStore.of(database.runtime()).rotateEpoch(AuditInfo.reason("b").actor("a")))
+    assertThatThrownBy(
+            () -> WorkStore.of(database.runtime()).rotateEpoch(AuditInfo.reason("b").actor("a")))
         .isInstanceOf(DataAccessException.class)
         .hasMessageContaining("SQLSTATE 42501")
         .hasMessageContaining("options=-c%20role=<owner>");
@@ -147,19 +148,25 @@ class RotateEpochTest {
 
   @Test
   void arguments_haveTheDocumentedLimits() {
-    assertThatThrownBy(() -> store.rotateEpoch(AuditInfo.reason("b").actor(""))).hasMessageContainingAll("DUR100", "actor");
+    assertThatThrownBy(() -> store.rotateEpoch(AuditInfo.reason("b").actor("")))
+        .hasMessageContainingAll("DUR100", "actor");
     assertThatThrownBy(() -> store.rotateEpoch(AuditInfo.reason("b").actor("a".repeat(201))))
         .hasMessageContainingAll("DUR100", "actor");
     assertThatThrownBy(() -> store.rotateEpoch(AuditInfo.reason("").actor("a")))
         .hasMessageContainingAll("DUR100", "reason");
     assertThatThrownBy(() -> store.rotateEpoch(AuditInfo.reason("b".repeat(2001)).actor("a")))
         .hasMessageContainingAll("DUR100", "reason");
-    assertThatThrownBy(() -> store.rotateEpoch(AuditInfo.reason("b").actor("a"), Duration.ofNanos(-1)))
+    assertThatThrownBy(
+            () -> store.rotateEpoch(AuditInfo.reason("b").actor("a"), Duration.ofNanos(-1)))
         .hasMessageContainingAll("DUR100", "lockTimeout");
-    assertThatThrownBy(() -> store.rotateEpoch(AuditInfo.reason("b").actor("a"), Duration.ofDays(1).plusNanos(1)))
+    assertThatThrownBy(
+            () ->
+                store.rotateEpoch(
+                    AuditInfo.reason("b").actor("a"), Duration.ofDays(1).plusNanos(1)))
         .hasMessageContainingAll("DUR100", "lockTimeout");
 
-    store.rotateEpoch(AuditInfo.reason("b".repeat(2000)).actor("a".repeat(200)), Duration.ofDays(1));
+    store.rotateEpoch(
+        AuditInfo.reason("b".repeat(2000)).actor("a".repeat(200)), Duration.ofDays(1));
     assertThat(epochCount()).isEqualTo("2");
   }
 

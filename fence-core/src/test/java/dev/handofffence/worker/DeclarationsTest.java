@@ -205,7 +205,7 @@ class DeclarationsTest {
     operator.schedules().delete("default", "billing", AUDIT);
 
     awaitSchedule();
-    assertThat(view().declared()).isTrue();
+    assertThat(view().isDeclared()).isTrue();
   }
 
   @Test

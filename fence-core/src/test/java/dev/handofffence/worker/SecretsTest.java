@@ -203,7 +203,8 @@ class SecretsTest {
     assertNoSecretInError(() -> AuditInfo.reason("hush").commandId("hush hush"));
     assertNoSecretInError(() -> WorkFilter.byKey("hush\nhush"));
     assertNoSecretInError(() -> contract("hush hush", WorkerFixture.TEXT));
-    assertNoSecretInError(() -> WorkStore.of(database.owner()).rotateEpoch(AuditInfo.reason("hush").actor(tooLong)));
+    assertNoSecretInError(
+        () -> WorkStore.of(database.owner()).rotateEpoch(AuditInfo.reason("hush").actor(tooLong)));
     assertNoSecretInError(
         () -> WorkQueue.builder(database.runtime()).allowEndpoint("jdbc:hush://hush:hush@hush"));
     assertNoSecretInError(() -> queue().enqueueAndCommit(request(contract(new FailingCodec()))));

@@ -2,7 +2,6 @@ package dev.handofffence.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.Encryption;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
@@ -13,6 +12,7 @@ import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.CapturedLog;
 import dev.handofffence.fixture.Keys;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.AuditInfo;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;

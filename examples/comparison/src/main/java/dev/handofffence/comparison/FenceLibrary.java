@@ -174,7 +174,8 @@ public final class FenceLibrary extends Library {
             .find(contractOf(payment.style()), payment.key())
             .orElseThrow();
     if (job.state().isTerminal()) {
-      if (operator.conflicts().stream().anyMatch(each -> each.work().workId().equals(job.workId()))) {
+      if (operator.conflicts().stream()
+          .anyMatch(each -> each.work().workId().equals(job.workId()))) {
         return State.NEEDS_OPERATOR;
       }
       String unpaid = "SELECT 1 FROM payment WHERE id = ? AND status = 'UNPAID'";

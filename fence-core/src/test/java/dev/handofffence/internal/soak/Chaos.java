@@ -232,7 +232,9 @@ final class Chaos {
                   store
                       .epoch()
                       .filter(epoch -> !epoch.equals(active))
-                      .orElseGet(() -> store.rotateEpoch(AuditInfo.reason(reason).actor("chaos"), TIMEOUT)));
+                      .orElseGet(
+                          () ->
+                              store.rotateEpoch(AuditInfo.reason(reason).actor("chaos"), TIMEOUT)));
       context.enterEpoch(new StoreIdentity(Retries.retry(store::storeId), next));
       return true;
     } catch (FenceException e) {

@@ -496,7 +496,8 @@ final class PlanWorkload {
   /** Has a worker review a ready, a suspended and a running job. */
   private void failoverReview() {
     List<String> keys = List.of(send(work -> WorkExit.pending(newKey(), DAY)), enqueue());
-    List<UUID> jobs = keys.stream().map(key -> queue.find(CHARGE, key).orElseThrow().workId()).toList();
+    List<UUID> jobs =
+        keys.stream().map(key -> queue.find(CHARGE, key).orElseThrow().workId()).toList();
     jobs.forEach(job -> change(job, "failover_no = 0"));
     runDue();
     send(
@@ -510,7 +511,8 @@ final class PlanWorkload {
   }
 
   private void retention() {
-    store.eraseWork(SCOPE, CHARGE.name(), send(work -> PAID), AuditInfo.reason("test").actor("anna"));
+    store.eraseWork(
+        SCOPE, CHARGE.name(), send(work -> PAID), AuditInfo.reason("test").actor("anna"));
     database.execute(
         """
      INSERT INTO durable.work (scope_key, work_id, contract_key, contract_name, idempotency_key, fingerprint, payload, final_state, effect, enqueued_at, finished_at)

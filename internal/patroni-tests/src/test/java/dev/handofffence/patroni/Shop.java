@@ -5,10 +5,10 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.operator.AuditInfo;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.store.WorkStore;
@@ -86,7 +86,9 @@ final class Shop implements AutoCloseable {
     this.probeUrl = probeUrl;
     programs = new Programs(event);
     HikariDataSource pool = open(Payments.pool(url));
-    WorkStore.of(pool).deploy().declareSynchronousReplication(declaresSynchronous, AuditInfo.reason(event).actor("rail"));
+    WorkStore.of(pool)
+        .deploy()
+        .declareSynchronousReplication(declaresSynchronous, AuditInfo.reason(event).actor("rail"));
     db = DSL.using(pool, SQLDialect.POSTGRES);
     db.execute("CREATE TABLE orders (id integer PRIMARY KEY, allowed boolean NOT NULL, paid text)");
     db.execute("CREATE TABLE probe ()");

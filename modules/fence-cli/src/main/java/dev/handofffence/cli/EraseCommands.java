@@ -67,8 +67,7 @@ final class EraseCommands {
 
     @Override
     public Integer call() {
-      long erased =
-          WorkStore.of(database.dataSource()).eraseScope(scope, audit.toAuditInfo());
+      long erased = WorkStore.of(database.dataSource()).eraseScope(scope, audit.toAuditInfo());
       Rows.of("erased").add(erased).printOne(out(), asJson);
       return ExitCode.OK;
     }

@@ -143,9 +143,7 @@ final class FilterOptions {
         : filter.labelValue().isPresent()) {
       throw new FenceException(Problem.INVALID_REQUEST, "each --label must have a different name");
     }
-    return label.matches()
-        ? filter.label(label.group(1), label.group(2))
-        : filter.labelValue(text);
+    return label.matches() ? filter.label(label.group(1), label.group(2)) : filter.labelValue(text);
   }
 
   private static @Nullable UUID parseUuid(String text) {

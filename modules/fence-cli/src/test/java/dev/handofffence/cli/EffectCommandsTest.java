@@ -131,7 +131,9 @@ class EffectCommandsTest {
     assertThat(change("resolve lost-1 --applied --result ok --reference ch_1").exit()).isZero();
 
     assertThat(shell.fence("work", "show", "lost-1").out()).containsPattern("reference +ch_1");
-    assertThat(queue.reportOutcome(CHARGE, job("lost-1").providerKey(), "ch_2", Evidence.applied("ok")))
+    assertThat(
+            queue.reportOutcome(
+                CHARGE, job("lost-1").providerKey(), "ch_2", Evidence.applied("ok")))
         .isEqualTo(OutcomeStatus.CONFLICT);
     assertThat(shell.fence("conflicts", "list").out()).contains("DUPLICATE_EFFECT");
   }

@@ -66,7 +66,8 @@ final class FailoverSection implements Submission {
     boolean isCertain =
         failover.workers().stream()
             .anyMatch(each -> each.answer() == FailoverView.Answer.CONTRADICTS);
-    return (isCertain ? "Certain" : "Possible") + (failover.hasIntactSends() ? ", but no send" : "");
+    return (isCertain ? "Certain" : "Possible")
+        + (failover.hasIntactSends() ? ", but no send" : "");
   }
 
   private Html form(FailoverView failover) {

@@ -149,7 +149,9 @@ final class OverviewPage {
     return List.of(
         Html.of(
             "{} {}{}",
-            group.isDeclined() ? Labels.badge("plain", "no effect") : Labels.badge("failed", "error"),
+            group.isDeclined()
+                ? Labels.badge("plain", "no effect")
+                : Labels.badge("failed", "error"),
             group.code(),
             group.exceptionClass().map(name -> Html.of("<small>{}</small>", name))),
         Html.of(

@@ -189,9 +189,7 @@ record SearchCriteria(Map<String, String> fields) {
           Problem.INVALID_REQUEST, "a search by label requires the permission to read payloads");
     }
     Matcher label = NAMED_LABEL.matcher(text);
-    return label.matches()
-        ? filter.label(label.group(1), label.group(2))
-        : filter.labelValue(text);
+    return label.matches() ? filter.label(label.group(1), label.group(2)) : filter.labelValue(text);
   }
 
   private static WorkFilter byText(PageContext context, WorkFilter filter, String value) {

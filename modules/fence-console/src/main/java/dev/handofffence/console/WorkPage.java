@@ -414,8 +414,7 @@ final class WorkPage implements Submission {
 
   private CommandResult apply(Action action, WorkOperator operator, AuditInfo audit) {
     WorkFilter job =
-        WorkFilter.byId(UUID.fromString(id()))
-            .revision(Long.parseLong(context.field("revision")));
+        WorkFilter.byId(UUID.fromString(id())).revision(Long.parseLong(context.field("revision")));
     return action.execute(operator, job, ActionInput.forOneJob(context.request()), audit);
   }
 

@@ -4,7 +4,6 @@ import static dev.handofffence.WorkExit.ambiguous;
 import static dev.handofffence.WorkExit.failedWithoutEffect;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
@@ -12,6 +11,7 @@ import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.console.ConsoleUser.Permission;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.store.DatabaseRoles;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.testing.PostgresServer;
@@ -165,7 +165,8 @@ final class ConsoleFixture implements AutoCloseable {
 
   /** Rotates the epoch, as after a restore. */
   void rotateEpoch() {
-    WorkStore.of(server.superuser(database)).rotateEpoch(AuditInfo.reason("restored the backup").actor("olga"));
+    WorkStore.of(server.superuser(database))
+        .rotateEpoch(AuditInfo.reason("restored the backup").actor("olga"));
   }
 
   WorkQueue queue() {

@@ -31,8 +31,7 @@ class SettlementConflictsTest {
         .applyReport(
             Settlement.of("charge-card", Instant.EPOCH, Instant.parse("9999-01-01T00:00:00Z")),
             Stream.of(
-                SettlementLine.applied("ch_3").providerKey(key),
-                SettlementLine.applied("<ch 4>")),
+                SettlementLine.applied("ch_3").providerKey(key), SettlementLine.applied("<ch 4>")),
             AuditInfo.reason("daily report"));
 
     assertThat(fixture.get("vera", "/attention").body())

@@ -32,10 +32,16 @@ final class SchemaDeployment implements InitializingBean {
         Optional.ofNullable(schema.synchronousReplication())
             .ifPresent(
                 on ->
-                    store.declareSynchronousReplication(on, AuditInfo.reason("fence.schema.synchronous-replication").actor("application")));
+                    store.declareSynchronousReplication(
+                        on,
+                        AuditInfo.reason("fence.schema.synchronous-replication")
+                            .actor("application")));
         Optional.ofNullable(schema.detectSnapshots())
             .ifPresent(
-                on -> store.detectSnapshots(on, AuditInfo.reason("fence.schema.detect-snapshots").actor("application")));
+                on ->
+                    store.detectSnapshots(
+                        on,
+                        AuditInfo.reason("fence.schema.detect-snapshots").actor("application")));
       } catch (IllegalStateException e) {
         throw e.getCause() instanceof NoClassDefFoundError ? flywayMissing() : e;
       }

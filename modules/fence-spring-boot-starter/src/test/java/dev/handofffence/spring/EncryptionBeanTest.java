@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.Encryption;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
@@ -61,7 +61,8 @@ class EncryptionBeanTest {
             SmallContext.OneDatabase.class,
             Base64Keys.class)) {
       DataSource database = context.getBean(DataSource.class);
-      WorkStore.of(database).encrypt(context.getBean(Encryption.class), AuditInfo.reason("test").actor("olga"));
+      WorkStore.of(database)
+          .encrypt(context.getBean(Encryption.class), AuditInfo.reason("test").actor("olga"));
       var contract = WorkContract.of("note", String.class, String.class, ProviderSafety.IDEMPOTENT);
       context.getBean(WorkQueue.class).enqueueAndCommit(contract.request("one", "secret"));
 

@@ -142,7 +142,8 @@ public final class StripeWebhook {
    * @param signature the {@code Stripe-Signature} header, or null if it is missing
    * @return the response to send
    * @throws IOException if the body cannot be read, or Stripe cannot be asked
-   * @throws FenceException as for {@link WorkQueue#reportOutcome(WorkContract, UUID, String, Evidence)}
+   * @throws FenceException as for {@link WorkQueue#reportOutcome(WorkContract, UUID, String,
+   *     Evidence)}
    */
   public Response receive(InputStream body, @Nullable String signature) throws IOException {
     Optional<Signature> parsed = Signature.parse(signature);
@@ -267,7 +268,9 @@ public final class StripeWebhook {
 
   private Response report(Job job, Operation operation, Evidence<String> evidence) {
     OutcomeStatus status =
-        queue.scope(job.scope).reportOutcome(job.contract, job.providerKey, operation.id(), evidence);
+        queue
+            .scope(job.scope)
+            .reportOutcome(job.contract, job.providerKey, operation.id(), evidence);
     return new Views.Response(200, status.name());
   }
 

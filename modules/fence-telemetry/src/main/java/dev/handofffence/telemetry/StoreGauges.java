@@ -192,8 +192,7 @@ final class StoreGauges implements AutoCloseable {
   void updateConflicts(List<WorkConflict> unacknowledged, List<ForeignOperation> foreign) {
     conflicts.set(
         Stream.concat(
-            unacknowledged.stream()
-                .map(each -> tags(each.work().contract(), "kind", each.kind())),
+            unacknowledged.stream().map(each -> tags(each.work().contract(), "kind", each.kind())),
             foreign.stream()
                 .map(
                     each ->
@@ -213,7 +212,8 @@ final class StoreGauges implements AutoCloseable {
     Map<Boolean, Long> bySendsIntact =
         all.stream()
             .filter(each -> each.acknowledgedAt().isEmpty())
-            .collect(Collectors.partitioningBy(FailoverView::hasIntactSends, Collectors.counting()));
+            .collect(
+                Collectors.partitioningBy(FailoverView::hasIntactSends, Collectors.counting()));
     failovers.register(
         bySendsIntact.entrySet().stream()
             .<Row<?>>map(

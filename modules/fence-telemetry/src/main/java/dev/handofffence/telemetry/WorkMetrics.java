@@ -250,7 +250,8 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
 
   @Override
   public void onOutcomeRecorded(Event event) {
-    String outcome = event.state().map(state -> outcome(state, event.hasFailed())).orElse("unknown");
+    String outcome =
+        event.state().map(state -> outcome(state, event.hasFailed())).orElse("unknown");
     registry
         .counter(
             ATTEMPTS,

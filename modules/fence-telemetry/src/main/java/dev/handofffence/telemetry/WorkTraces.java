@@ -135,9 +135,9 @@ public final class WorkTraces implements WorkListener {
   }
 
   /**
-   * Ends the attempt's span. The span is marked as an error if the attempt {@linkplain Event#hasFailed
-   * failed}. An attempt counts as failed unless it succeeded, released its claim, is pending or was
-   * snoozed.
+   * Ends the attempt's span. The span is marked as an error if the attempt {@linkplain
+   * Event#hasFailed failed}. An attempt counts as failed unless it succeeded, released its claim,
+   * is pending or was snoozed.
    */
   @Override
   public void onAttemptFinished(Event event) {

@@ -63,7 +63,8 @@ final class Report {
     for (RecordedAttempt attempt : attempts) {
       text.append("\n    attempt ")
           .append(attempts.indexOf(attempt) + 1)
-          .append(attempt.work().workId().equals(first.work().workId()) ? ": " : " of another job: ")
+          .append(
+              attempt.work().workId().equals(first.work().workId()) ? ": " : " of another job: ")
           .append(String.join(", ", attempt.events()));
     }
     text.append("\n    Final state: ")

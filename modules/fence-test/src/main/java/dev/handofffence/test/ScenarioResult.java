@@ -162,7 +162,8 @@ record ScenarioResult(
     return run.attempts().stream()
         .takeWhile(earlier -> earlier != attempt)
         .anyMatch(
-            earlier -> earlier.hasCommitted() && earlier.work().workId().equals(attempt.work().workId()));
+            earlier ->
+                earlier.hasCommitted() && earlier.work().workId().equals(attempt.work().workId()));
   }
 
   private void evaluateExit(RecordedAttempt attempt, Set<Mistake> mistakes) {
@@ -170,7 +171,8 @@ record ScenarioResult(
             || attempt.exit() instanceof WorkExit.Rejected<?>)
         && attempt.hasEffect()) {
       mistakes.add(Mistake.UNREPORTED_EFFECT);
-    } else if (attempt.exit() instanceof WorkExit.Succeeded<?> && !hasEffect(attempt.work().workId())) {
+    } else if (attempt.exit() instanceof WorkExit.Succeeded<?>
+        && !hasEffect(attempt.work().workId())) {
       mistakes.add(Mistake.FALSE_SUCCESS);
     }
   }

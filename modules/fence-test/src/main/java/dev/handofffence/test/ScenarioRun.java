@@ -56,7 +56,8 @@ final class ScenarioRun {
 
   /** Whether an attempt of the job is in progress in a process that has not crashed. */
   synchronized boolean isRunning(UUID work) {
-    return running.stream().anyMatch(each -> each.work().workId().equals(work) && !each.hasCrashed());
+    return running.stream()
+        .anyMatch(each -> each.work().workId().equals(work) && !each.hasCrashed());
   }
 
   /** Keeps a completion callback's exception for the failure report. */

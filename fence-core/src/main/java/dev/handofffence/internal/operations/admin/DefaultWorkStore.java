@@ -1,10 +1,10 @@
 package dev.handofffence.internal.operations.admin;
 
-import dev.handofffence.operator.AuditInfo;
-import dev.handofffence.internal.operations.query.OperatorContext;
-import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.Encryption;
 import dev.handofffence.generated.tables.records.StoreRecord;
+import dev.handofffence.internal.operations.query.OperatorContext;
+import dev.handofffence.internal.validation.Arguments;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.store.DatabaseRoles;
 import dev.handofffence.store.EncryptionState;
 import dev.handofffence.store.RetentionPolicy;
@@ -76,27 +76,37 @@ public final class DefaultWorkStore implements WorkStore {
 
   @Override
   public UUID rotateEpoch(AuditInfo audit, Duration lockTimeout) {
-if (audit.commandId().isPresent()) {
-throw Arguments.invalid("rotateEpoch() activates a new epoch on every call, so it takes no command ID; use epoch() to see whether a call succeeded");
-}
+    if (audit.commandId().isPresent()) {
+      throw Arguments.invalid(
+          "rotateEpoch() activates a new epoch on every call, so it takes no command ID; use epoch() to see whether a call succeeded");
+    }
     return EpochRotation.rotate(dataSource, withDefaults(audit), lockTimeout);
   }
 
   @Override
   public void declareSynchronousReplication(boolean synchronous, AuditInfo audit) {
     FailoverDetection.configure(
-        dataSource, "synchronous", ReplicationSql.SET_SYNCHRONOUS, synchronous, withDefaults(audit));
+        dataSource,
+        "synchronous",
+        ReplicationSql.SET_SYNCHRONOUS,
+        synchronous,
+        withDefaults(audit));
   }
 
   @Override
   public void detectSnapshots(boolean enabled, AuditInfo audit) {
     FailoverDetection.configure(
-        dataSource, "detectSnapshots", ReplicationSql.SET_DETECT_SNAPSHOTS, enabled, withDefaults(audit));
+        dataSource,
+        "detectSnapshots",
+        ReplicationSql.SET_DETECT_SNAPSHOTS,
+        enabled,
+        withDefaults(audit));
   }
 
   @Override
   public long encrypt(Encryption keys, AuditInfo audit) {
-    return StoreEncryption.encrypt(dataSource, Objects.requireNonNull(keys, "keys"), withDefaults(audit));
+    return StoreEncryption.encrypt(
+        dataSource, Objects.requireNonNull(keys, "keys"), withDefaults(audit));
   }
 
   @Override
@@ -142,7 +152,7 @@ throw Arguments.invalid("rotateEpoch() activates a new epoch on every call, so i
     return Doctor.diagnose(dataSource, roles.isPresent(), maxTransactionAge);
   }
 
-private AuditInfo withDefaults(AuditInfo audit) {
-return OperatorContext.withDefaults(dataSource, audit);
-}
+  private AuditInfo withDefaults(AuditInfo audit) {
+    return OperatorContext.withDefaults(dataSource, audit);
+  }
 }

@@ -1,6 +1,5 @@
 package dev.handofffence.internal.operations.admin;
 
-import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.generated.tables.records.StoreRecord;
@@ -14,6 +13,7 @@ import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.validation.Arguments;
+import dev.handofffence.operator.AuditInfo;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -1,6 +1,5 @@
 package dev.handofffence.internal.operations.admin;
 
-import dev.handofffence.operator.AuditInfo;
 import static dev.handofffence.internal.operations.admin.RetentionSql.ERASED_SCOPE;
 import static dev.handofffence.internal.operations.admin.RetentionSql.ERASED_WORK;
 
@@ -12,7 +11,7 @@ import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.Identifiers;
-import dev.handofffence.internal.validation.Arguments;
+import dev.handofffence.operator.AuditInfo;
 import java.util.Optional;
 import java.util.UUID;
 import javax.sql.DataSource;

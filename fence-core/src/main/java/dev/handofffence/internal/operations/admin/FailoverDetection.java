@@ -1,6 +1,5 @@
 package dev.handofffence.internal.operations.admin;
 
-import dev.handofffence.operator.AuditInfo;
 import static dev.handofffence.generated.Tables.FAILOVER;
 import static dev.handofffence.generated.Tables.SERVER;
 
@@ -11,6 +10,7 @@ import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
+import dev.handofffence.operator.AuditInfo;
 import java.sql.Connection;
 import java.sql.SQLException;
 import javax.sql.DataSource;
@@ -23,8 +23,7 @@ final class FailoverDetection {
   static void configure(
       DataSource owner, String name, Script setting, boolean enabled, AuditInfo audit) {
     Command command =
-        Command.ofOwner(
-                SchemaInspection.of(owner).requireUsable(), "configure_failover", audit)
+        Command.ofOwner(SchemaInspection.of(owner).requireUsable(), "configure_failover", audit)
             .withArguments(name + "=" + enabled);
     RoundTrip change =
         new RoundTrip().add(setting, new Binds().set(ReplicationSql.ENABLED, enabled));

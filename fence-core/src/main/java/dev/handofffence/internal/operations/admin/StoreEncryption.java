@@ -1,6 +1,5 @@
 package dev.handofffence.internal.operations.admin;
 
-import dev.handofffence.operator.AuditInfo;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.handofffence.Encryption;
@@ -28,6 +27,7 @@ import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.store.WorkerKeysSql;
 import dev.handofffence.internal.validation.Arguments;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.store.EncryptionState;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -132,8 +132,7 @@ public final class ConflictSql {
             .map(
                 bytes ->
                     cipher.display(
-                        Place.ofResult(
-                            ScopeKey.of(job.scope()), job.contract(), job.providerKey()),
+                        Place.ofResult(ScopeKey.of(job.scope()), job.contract(), job.providerKey()),
                         bytes)));
   }
 }

@@ -71,10 +71,10 @@ public record OperatorContext(
 
   /** Fills in the default actor and command ID. */
   public AuditInfo withDefaults(AuditInfo audit) {
-return withDefaults(dataSource, audit);
-}
+    return withDefaults(dataSource, audit);
+  }
 
-public static AuditInfo withDefaults(DataSource dataSource, AuditInfo audit) {
+  public static AuditInfo withDefaults(DataSource dataSource, AuditInfo audit) {
     return audit
         .actor(audit.actor().orElseGet(() -> currentRole(dataSource)))
         .commandId(audit.commandId().orElseGet(() -> UUID.randomUUID().toString()));

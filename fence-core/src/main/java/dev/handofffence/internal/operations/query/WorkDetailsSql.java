@@ -1,7 +1,5 @@
 package dev.handofffence.internal.operations.query;
 
-import dev.handofffence.Problem;
-import dev.handofffence.FenceException;
 import static dev.handofffence.generated.Tables.ATTEMPT_ERROR;
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.HANDOFF;
@@ -22,7 +20,8 @@ import static org.jooq.impl.DSL.rowNumber;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.table;
 
-import dev.handofffence.Effect;
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import dev.handofffence.internal.lifecycle.Answer;
 import dev.handofffence.internal.operations.view.Views;
 import dev.handofffence.internal.sql.Columns;
@@ -171,10 +170,13 @@ public final class WorkDetailsSql {
 
   public static WorkDetails details(OperatorContext context, WorkView work) {
     Results results = context.query(READ, ScopedSql.binds(work));
-    Row job = results.of(JOB).optional().orElseThrow(() -> new FenceException(Problem.WORK_NOT_FOUND));
+    Row job =
+        results.of(JOB).optional().orElseThrow(() -> new FenceException(Problem.WORK_NOT_FOUND));
     Answer answer = context.answers(results.of(JOB)).get(work.workId());
     WorkView current = WorkViewSql.view(job, answer);
-return new Views.WorkDetails(current, current.isPurged() ? List.of() : oldestFirst(results.of(PERMITS), WorkDetailsSql::permit),
+    return new Views.WorkDetails(
+        current,
+        current.isPurged() ? List.of() : oldestFirst(results.of(PERMITS), WorkDetailsSql::permit),
         oldestFirst(results.of(HISTORY), WorkDetailsSql::entry),
         Optional.ofNullable(answer == null ? job.get(WORK_STATE.REFERENCE) : answer.reference()));
   }

@@ -2,8 +2,8 @@ package dev.handofffence.test.soak;
 
 import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
 
-import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.test.soak.Operation.Status;
 import java.time.Duration;

@@ -122,7 +122,8 @@ final class Operator {
     CommandResult result = shop.operator().correct(WorkFilter.byId(job.workId()), finding, AUDIT);
     note(order, "corrections", finding, result);
     if (result.changed() > 0 && finding.reference().isEmpty()) {
-      shop.journal.require(reader.read(order).work().effect() == Effect.NO, order, "a correction failed");
+      shop.journal.require(
+          reader.read(order).work().effect() == Effect.NO, order, "a correction failed");
     }
   }
 

@@ -67,8 +67,7 @@ final class Oracle {
 
   /** A purged job is found only by its key. */
   private void checkUnlisted(Order order) {
-    List<WorkView> found =
-        shop.operator().list(WorkFilter.byKey(order.key).scope(order.scope), 1);
+    List<WorkView> found = shop.operator().list(WorkFilter.byKey(order.key).scope(order.scope), 1);
     require(!found.isEmpty() || order.told().isEmpty(), order, "the job was lost");
     found.forEach(job -> check(order, job));
   }

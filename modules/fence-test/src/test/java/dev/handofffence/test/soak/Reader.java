@@ -50,7 +50,9 @@ record Reader(Shop shop) {
     WorkDetails after = read(order);
     shop.journal.log(order, "read %s, after %s %s".formatted(show(before), command, show(after)));
     shop.journal.require(
-        after.work().effect() == before.work().effect(), order, command + " changed the effect that was read");
+        after.work().effect() == before.work().effect(),
+        order,
+        command + " changed the effect that was read");
     Optional<Instant> window = before.work().repeatUntil();
     if (window.isPresent() && after.work().repeatUntil().isPresent()) {
       shop.journal.require(

@@ -4,7 +4,6 @@ import static dev.handofffence.ProviderSafety.IDEMPOTENT;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.Schedule;
 import dev.handofffence.Work;
@@ -12,6 +11,7 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkRequest;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.worker.Worker;
