@@ -7,7 +7,8 @@
     <database>
       <name>org.jooq.meta.postgres.PostgresDatabase</name>
       <properties>
-        <property><key>migrations</key><value>../db/migrations</value></property>
+        <property><key>flyway.locations</key><value>filesystem:../db/migrations</value></property>
+        <property><key>flyway.schemas</key><value>durable</value></property>
       </properties>
       <inputSchema>durable</inputSchema>
       <forcedTypes>

@@ -1,21 +1,18 @@
 package dev.handofffence.codegen;
 
-import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
-import java.util.UUID;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import javax.sql.DataSource;
-import org.flywaydb.core.Flyway;
-import org.flywaydb.core.api.configuration.FluentConfiguration;
 import org.jooq.Constants;
 import org.jooq.codegen.GenerationTool;
 import org.jooq.codegen.JavaGenerator;
@@ -25,7 +22,6 @@ import org.jooq.meta.jaxb.Configuration;
 import org.jooq.meta.jaxb.ForcedType;
 import org.jooq.meta.jaxb.Generator;
 import org.jooq.meta.jaxb.Target;
-import org.postgresql.ds.PGSimpleDataSource;
 
 /**
  * Generates jOOQ types from Flyway migrations by applying them to an embedded PostgreSQL server.
@@ -47,22 +43,22 @@ import org.postgresql.ds.PGSimpleDataSource;
  *
  * <p>Types are also generated for the library's {@code work_status} view and {@code read_scope}
  * function, which applications use to query jobs. These types are placed in the {@code durable}
- * subpackage of the target package. The generator reads these jOOQ database properties:
+ * subpackage of the target package.
  *
- * <ul>
- *   <li>{@code migrations}: the migration directory, relative to the module. Default: {@code
- *       src/main/resources/db/migration}
- *   <li>{@code flyway.*}: passed to Flyway, for example {@code flyway.placeholders.owner}
- * </ul>
+ * <p>The library's migrations are applied first. The application's migrations then run with
+ * Flyway's defaults, and with every jOOQ database property whose name starts with {@code flyway.},
+ * except the connection settings. In {@code flyway.locations}, a {@code filesystem:} path is
+ * relative to the module, and the class path consists of {@code src/main/resources} and the
+ * dependencies. Java migrations in the module itself are refused, because they are not compiled
+ * yet. Roles and databases that a migration names are created on the embedded server if they are
+ * missing.
  *
  * <p>To use an external server, set the environment variable or system property {@code
  * FENCE_CODEGEN_URL} to the server's JDBC URL. The database user in that URL needs CREATEDB,
- * because the generator creates and drops a temporary database.
+ * because the generator creates and drops a temporary database. It creates no roles there.
  */
 public final class MigratedSchemaGenerator extends JavaGenerator {
 
-  private static final String URL_SETTING = "FENCE_CODEGEN_URL";
-  private static final String HISTORY_TABLE = "flyway_schema_history";
   private static final String LIBRARY_SCHEMA = "durable";
 
   /** A regular expression for the objects in the library's schema that applications may use. */
@@ -73,17 +69,12 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
 
   @Override
   public void generate(Database database) {
-    Path base = Path.of(database.getBasedir());
-    Path migrations =
-        base.resolve(
-                database
-                    .getProperties()
-                    .getProperty("migrations", "src/main/resources/db/migration"))
-            .normalize();
+    Path module = Path.of(database.getBasedir()).toAbsolutePath().normalize();
     Path inputsFile =
         Path.of(getTargetDirectory(), getTargetPackage().split("\\.")).resolve(".generated-from");
-    try {
-      String inputs = inputs(base, migrations);
+    try (ProjectClassLoader classPath = new ProjectClassLoader(module)) {
+      Migrations migrations = new Migrations(module, classPath, database.getProperties());
+      String inputs = hashInputs(module, migrations);
       if (Files.exists(inputsFile) && Files.readString(inputsFile).equals(inputs)) {
         // The sources are up to date, so generation is skipped and no <forcedType> is applied.
         // Mark the forced types as used anyway, or jOOQ would warn about them.
@@ -91,8 +82,8 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
         return;
       }
       Files.deleteIfExists(inputsFile);
-      database.addFilter(definition -> definition.getName().equals(HISTORY_TABLE));
-      generateOnServer(database, migrations);
+      database.addFilter(definition -> definition.getName().equals(migrations.historyTable()));
+      TemporaryDatabase.run(source -> generateFrom(source, database, migrations));
       Files.writeString(inputsFile, inputs);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -102,101 +93,64 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
   }
 
   /**
-   * Returns the tool versions, the migrations and the build configuration as one string. Sources
-   * are regenerated only when this string changes.
+   * Hashes the tool versions, the migrations and the build configuration. Sources are regenerated
+   * only when the hash changes.
    */
-  private static String inputs(Path base, Path migrations) throws IOException {
+  private static String hashInputs(Path module, Migrations migrations) throws IOException {
+    List<Path> files = new ArrayList<>(migrations.files());
+    Migrations.filesIn(module.resolve("src")).stream()
+        .filter(file -> file.toString().endsWith(".xml"))
+        .forEach(files::add);
+    for (String buildFile : List.of("pom.xml", "build.gradle", "build.gradle.kts")) {
+      files.addAll(Migrations.filesIn(module.resolve(buildFile)));
+    }
     StringBuilder inputs =
         new StringBuilder(Constants.FULL_VERSION)
             .append(" on ")
             .append(Runtime.version().feature())
             .append(" by ")
-            .append(MigratedSchemaGenerator.class.getPackage().getImplementationVersion());
-    try (Stream<Path> scripts = Files.walk(migrations);
-        Stream<Path> configuration = Files.walk(base.resolve("src"))) {
-      List<Path> files =
-          Stream.of(
-                  scripts.filter(Files::isRegularFile),
-                  configuration.filter(file -> file.toString().endsWith(".xml")),
-                  Stream.of(base.resolve("pom.xml")).filter(Files::exists))
-              .flatMap(part -> part)
-              .sorted()
-              .toList();
-      for (Path file : files) {
-        inputs.append('\n').append(file.getFileName()).append('\n').append(Files.readString(file));
-      }
+            .append(MigratedSchemaGenerator.class.getPackage().getImplementationVersion())
+            .append(migrations.settings());
+    for (Path file : files) {
+      inputs.append('\n').append(file.getFileName()).append(sha256(Files.readAllBytes(file)));
     }
-    return inputs.toString();
+    return sha256(inputs.toString().getBytes(StandardCharsets.UTF_8));
   }
 
-  private void generateOnServer(Database database, Path migrations)
-      throws IOException, SQLException {
-    String serverUrl = System.getProperty(URL_SETTING, System.getenv(URL_SETTING));
-    if (serverUrl == null) {
-      try (EmbeddedPostgres embedded = startEmbedded()) {
-        generateFrom(embedded.getPostgresDatabase(), database, migrations);
-      }
-      return;
-    }
-    String name = "codegen_" + UUID.randomUUID().toString().replace("-", "");
-    execute(serverUrl, "CREATE DATABASE " + name);
+  private static String sha256(byte[] bytes) {
     try {
-      PGSimpleDataSource source = dataSource(serverUrl);
-      source.setDatabaseName(name);
-      generateFrom(source, database, migrations);
-    } finally {
-      execute(serverUrl, "DROP DATABASE " + name + " WITH (FORCE)");
+      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("Every JDK supports SHA-256", e);
     }
   }
 
-  private static EmbeddedPostgres startEmbedded() {
-    try {
-      return EmbeddedPostgres.builder().setPGStartupWait(Duration.ofMinutes(5)).start();
-    } catch (IOException | RuntimeException e) {
-      throw new IllegalStateException(
-          "Cannot start embedded PostgreSQL. Set "
-              + URL_SETTING
-              + " to the JDBC URL of a server where a database may be created,"
-              + " such as jdbc:postgresql://localhost/postgres?user=postgres&password=...",
-          e);
-    }
-  }
-
-  private static PGSimpleDataSource dataSource(String serverUrl) {
-    PGSimpleDataSource source = new PGSimpleDataSource();
-    source.setUrl(serverUrl);
-    return source;
-  }
-
-  private static void execute(String serverUrl, String sql) throws SQLException {
-    try (Connection connection = dataSource(serverUrl).getConnection();
-        var statement = connection.createStatement()) {
-      statement.execute(sql);
-    }
-  }
-
-  private void generateFrom(DataSource source, Database database, Path migrations)
+  private void generateFrom(DataSource source, Database database, Migrations migrations)
       throws SQLException {
-    String schema = database.getInputSchemata().get(0);
-    boolean isApplication = !schema.equals(LIBRARY_SCHEMA); // false in the library's own build
+    // False in the library's own build.
+    boolean isApplication = !LIBRARY_SCHEMA.equals(migrations.settings().get("flyway.schemas"));
     if (isApplication) {
-      flyway(source)
-          .locations("classpath:dev/handofffence/codegen/migration")
-          .schemas(LIBRARY_SCHEMA)
-          .load()
-          .migrate();
+      Migrations.applyLibraryTo(source);
     }
-    flyway(source)
-        .configuration(flywayProperties(database))
-        .locations("filesystem:" + migrations)
-        .schemas(schema)
-        .load()
-        .migrate();
+    migrations.applyTo(source);
     try (Connection connection = source.getConnection()) {
       database.setConnection(connection);
+      requireInputSchemas(database);
       super.generate(database);
       if (isApplication) {
         generateLibraryTypes(connection);
+      }
+    }
+  }
+
+  /** jOOQ would only log a warning and generate nothing. */
+  private static void requireInputSchemas(Database database) {
+    for (String schema : database.getInputSchemata()) {
+      if (database.getSchema(schema) == null) {
+        throw new IllegalStateException(
+            "The migrations did not create the input schema "
+                + schema
+                + ". If Flyway should create it, set the database property flyway.schemas.");
       }
     }
   }
@@ -228,20 +182,5 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
     } catch (Exception e) {
       throw new IllegalStateException("Cannot generate the types of the library's schema", e);
     }
-  }
-
-  private static FluentConfiguration flyway(DataSource source) {
-    return Flyway.configure(MigratedSchemaGenerator.class.getClassLoader())
-        .loggers("slf4j")
-        .dataSource(source)
-        .table(HISTORY_TABLE)
-        .outputQueryResults(false)
-        .failOnMissingLocations(true);
-  }
-
-  private static Map<String, String> flywayProperties(Database database) {
-    return database.getProperties().stringPropertyNames().stream()
-        .filter(name -> name.startsWith("flyway."))
-        .collect(Collectors.toMap(name -> name, database.getProperties()::getProperty));
   }
 }

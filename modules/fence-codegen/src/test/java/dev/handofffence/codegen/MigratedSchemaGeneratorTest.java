@@ -1,11 +1,18 @@
 package dev.handofffence.codegen;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.jooq.codegen.GenerationTool;
 import org.jooq.meta.jaxb.Configuration;
@@ -19,13 +26,18 @@ import org.jooq.meta.jaxb.Target;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the code generator on a sample Maven module in a temporary directory. */
+@Timeout(600)
 class MigratedSchemaGeneratorTest {
 
   @TempDir Path module;
 
+  private final Map<String, String> settings =
+      new HashMap<>(Map.of("flyway.placeholders.owner", "shop"));
+  private String inputSchema = "public";
   private Path migrations;
   private Path generated;
 
@@ -69,6 +81,98 @@ class MigratedSchemaGeneratorTest {
     assertThat(orders).content().contains("PAYMENT");
   }
 
+  @Test
+  @Tag("slow")
+  void missingRolesAndDatabases_areCreated() throws Exception {
+    Files.writeString(
+        migrations.resolve("V2__without_transaction.sql"),
+        """
+        CREATE ROLE created_by_migration;
+        CREATE INDEX CONCURRENTLY by_id ON orders (id);
+        GRANT CONNECT ON DATABASE shop TO "Billing-Service";
+        SET ROLE "Billing-Service";
+        CREATE TABLE invoice (id integer);
+        """);
+    settings.put("flyway.mixed", "true");
+
+    generate();
+
+    assertThat(generatedFileNames("tables")).contains("Invoice.java");
+  }
+
+  @Test
+  @Tag("slow")
+  void flywaySettings_applyExceptForTheConnection() throws Exception {
+    write("src/test/resources/statement.xml", "<City>Köln</City>");
+    write("sql/2026/postgres/V2__city.sql", "CREATE TABLE city (name text DEFAULT 'Köln')");
+    settings.put("flyway.locations", "classpath:/db/migration, filesystem:sql/*/postgres");
+    settings.put("flyway.encoding", "ISO-8859-1");
+    settings.put("flyway.schemas", "billing");
+    settings.put("flyway.table", "versions");
+    settings.put("flyway.postgresql.transactional.lock", "false");
+    settings.put("flyway.url", "jdbc:postgresql://production.invalid/shop");
+    inputSchema = "billing";
+
+    generate();
+
+    assertThat(generatedFileNames("tables"))
+        .containsExactly("City.java", "Orders.java", "Paid.java", "records");
+    assertThat(Files.readString(generated.resolve("tables/City.java"))).contains("Köln");
+  }
+
+  @Test
+  @Tag("slow")
+  void classPath_hasDependenciesButNoEarlierOutput() throws Exception {
+    write("target/classes/db/migration/V1__shop.sql", "since edited");
+    write("target/classes/db/migration/V2__old_name.sql", "since renamed");
+    write(
+        "dependency/db/migration/V2__billing.sql",
+        "CREATE SCHEMA billing CREATE TABLE invoice (id integer)");
+    inputSchema = "billing";
+    URL[] entries = {
+      module.resolve("target/classes").toUri().toURL(), module.resolve("dependency").toUri().toURL()
+    };
+
+    ClassLoader original = Thread.currentThread().getContextClassLoader();
+    try (URLClassLoader project = new URLClassLoader(entries, original)) {
+      Thread.currentThread().setContextClassLoader(project); // as jOOQ's Maven plugin does
+      generate();
+    } finally {
+      Thread.currentThread().setContextClassLoader(original);
+    }
+
+    assertThat(generatedFileNames("tables")).containsExactly("Invoice.java", "records");
+  }
+
+  @Test
+  void uncompiledMigration_isRefused() throws IOException {
+    write("src/main/java/db/migration/V2__Backfill.java", "");
+
+    assertThatThrownBy(this::generate)
+        .hasMessageContainingAll("V2__Backfill.java", "filesystem:src/main/resources/db/migration");
+  }
+
+  @Test
+  @Tag("slow")
+  void missingExtension_isRefusedWithTheRemedy() throws IOException {
+    Files.writeString(migrations.resolve("V2__maps.sql"), "CREATE EXTENSION postgis");
+
+    assertThatThrownBy(this::generate).hasMessageContainingAll("V2__maps.sql", "FENCE_CODEGEN_URL");
+  }
+
+  @Test
+  @Tag("slow")
+  void missingInputSchema_isRefusedWithTheRemedy() {
+    inputSchema = "billing";
+
+    assertThatThrownBy(this::generate).hasMessageContainingAll("billing", "flyway.schemas");
+  }
+
+  private void write(String file, String text) throws IOException {
+    Files.createDirectories(module.resolve(file).getParent());
+    Files.writeString(module.resolve(file), text, StandardCharsets.ISO_8859_1);
+  }
+
   private List<String> generatedFileNames(String folder) throws IOException {
     try (Stream<Path> files = Files.list(generated.resolve(folder))) {
       return files.map(file -> file.getFileName().toString()).sorted().toList();
@@ -76,6 +180,8 @@ class MigratedSchemaGeneratorTest {
   }
 
   private void generate() throws Exception {
+    List<Property> properties = new ArrayList<>();
+    settings.forEach((key, value) -> properties.add(new Property().withKey(key).withValue(value)));
     GenerationTool.generate(
         new Configuration()
             .withBasedir(module.toString())
@@ -87,11 +193,8 @@ class MigratedSchemaGeneratorTest {
                     .withDatabase(
                         new Database()
                             .withName("org.jooq.meta.postgres.PostgresDatabase")
-                            .withProperties(
-                                new Property()
-                                    .withKey("flyway.placeholders.owner")
-                                    .withValue("shop"))
-                            .withInputSchema("public"))
+                            .withProperties(properties)
+                            .withInputSchema(inputSchema))
                     .withGenerate(new Generate().withSources(false))
                     .withTarget(
                         new Target()

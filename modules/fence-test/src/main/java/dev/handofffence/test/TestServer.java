@@ -11,6 +11,8 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.flywaydb.core.Flyway;
+import org.flywaydb.core.api.configuration.FluentConfiguration;
+import org.flywaydb.database.postgresql.PostgreSQLConfigurationExtension;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.ds.PGSimpleDataSource;
 
@@ -99,13 +101,24 @@ final class TestServer {
         WorkStore.of(application).deploy();
       }
       if (!template.migrations.isEmpty()) {
-        Flyway.configure()
+        flywayWithSessionLock()
             .dataSource(application)
             .locations(template.migrations.toArray(String[]::new))
             .load()
             .migrate();
       }
     }
+  }
+
+  /** CREATE INDEX CONCURRENTLY would wait forever for the transaction of Flyway's default lock. */
+  @SuppressWarnings("deprecation") // older versions of Flyway lack the replacement
+  private static FluentConfiguration flywayWithSessionLock() {
+    FluentConfiguration flyway = Flyway.configure();
+    flyway
+        .getPluginRegister()
+        .getPlugins(PostgreSQLConfigurationExtension.class)
+        .forEach(postgres -> postgres.setTransactionalLock(false));
+    return flyway;
   }
 
   private void drop(String database, List<HikariDataSource> pools) {

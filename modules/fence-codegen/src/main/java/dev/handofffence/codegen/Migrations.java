@@ -1,0 +1,151 @@
+package dev.handofffence.codegen;
+
+import java.io.IOException;
+import java.nio.file.FileVisitOption;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.flywaydb.core.Flyway;
+import org.flywaydb.core.api.configuration.FluentConfiguration;
+import org.flywaydb.database.postgresql.PostgreSQLConfigurationExtension;
+
+/** The Flyway migrations of a module, with their settings. */
+final class Migrations {
+
+  private static final String FILESYSTEM = "filesystem:";
+  private static final String LOCATIONS = "flyway.locations";
+
+  /** The generator decides how to connect, so that it never migrates an existing database. */
+  private static final Set<String> IGNORED_SETTINGS =
+      Set.of(
+          "flyway.url",
+          "flyway.user",
+          "flyway.password",
+          "flyway.driver",
+          "flyway.postgresql.transactional.lock");
+
+  private static final Pattern JAVA_MIGRATION = Pattern.compile("(V\\d|R__).*\\.(java|kt)");
+
+  private final Path module;
+  private final ClassLoader classPath;
+  private final Map<String, String> settings = new TreeMap<>();
+  private final List<String> locations;
+
+  Migrations(Path module, ClassLoader classPath, Properties properties) {
+    this.module = module;
+    this.classPath = classPath;
+    for (String name : properties.stringPropertyNames()) {
+      if (name.startsWith("flyway.") && !IGNORED_SETTINGS.contains(name)) {
+        settings.put(name, properties.getProperty(name));
+      }
+    }
+    this.locations =
+        Stream.of(settings.getOrDefault(LOCATIONS, "db/migration").split(",", 0))
+            .map(location -> resolve(module, location.strip()))
+            .toList();
+  }
+
+  /** Returns an absolute {@code filesystem:} location, or the name of a class path resource. */
+  private static String resolve(Path module, String location) {
+    if (!location.startsWith(FILESYSTEM)) {
+      return location.replaceFirst("^(classpath:)?/?", "");
+    }
+    String path = location.substring(FILESYSTEM.length());
+    String root = beforeWildcard(path);
+    return FILESYSTEM + module.resolve(root).normalize() + path.substring(root.length());
+  }
+
+  private static String beforeWildcard(String path) {
+    return path.replaceFirst("/[^/]*[*?].*", "");
+  }
+
+  Map<String, String> settings() {
+    return settings;
+  }
+
+  String historyTable() {
+    return settings.getOrDefault("flyway.table", "flyway_schema_history");
+  }
+
+  /** Returns the files in all locations. A jar counts as one file. */
+  List<Path> files() throws IOException {
+    List<Path> files = new ArrayList<>();
+    for (String location : locations) {
+      String root = beforeWildcard(location);
+      if (root.startsWith(FILESYSTEM)) {
+        files.addAll(filesIn(Path.of(root.substring(FILESYSTEM.length()))));
+      } else {
+        rejectUncompiled(root);
+        for (Path entry : classPath.resources(root).map(ProjectClassLoader::fileOf).toList()) {
+          files.addAll(filesIn(entry));
+        }
+      }
+    }
+    return files;
+  }
+
+  /** Flyway would not see such a migration, so the types could silently be wrong. */
+  private void rejectUncompiled(String location) throws IOException {
+    for (String sources : List.of("src/main/java", "src/main/kotlin")) {
+      for (Path file : filesIn(module.resolve(sources).resolve(location))) {
+        if (JAVA_MIGRATION.matcher(file.getFileName().toString()).matches()) {
+          throw new IllegalStateException(
+              ("Cannot apply %s, because it is compiled after code generation. Move the Java"
+                      + " migrations to a module that this one depends on. If they change only"
+                      + " data, skip them by setting %s to filesystem:src/main/resources/%s.")
+                  .formatted(module.relativize(file), LOCATIONS, location));
+        }
+      }
+    }
+  }
+
+  static List<Path> filesIn(Path root) throws IOException {
+    if (!Files.exists(root)) {
+      return List.of();
+    }
+    try (Stream<Path> files = Files.walk(root, FileVisitOption.FOLLOW_LINKS)) {
+      return files.filter(Files::isRegularFile).sorted().toList();
+    }
+  }
+
+  void applyTo(DataSource database) {
+    migrate(
+        flyway(classPath).configuration(settings).locations(locations.toArray(String[]::new)),
+        database);
+  }
+
+  /** Applies the library's own migrations, which are packaged with the generator. */
+  static void applyLibraryTo(DataSource database) {
+    migrate(
+        flyway(Migrations.class.getClassLoader())
+            .locations("classpath:dev/handofffence/codegen/migration")
+            .schemas("durable")
+            .table("durable_schema_history"),
+        database);
+  }
+
+  private static FluentConfiguration flyway(ClassLoader classPath) {
+    return Flyway.configure(classPath)
+        .loggers("slf4j")
+        .outputQueryResults(false)
+        .failOnMissingLocations(true);
+  }
+
+  @SuppressWarnings("deprecation") // older versions of Flyway lack the replacement
+  private static void migrate(FluentConfiguration flyway, DataSource database) {
+    // CREATE INDEX CONCURRENTLY would wait forever for the transaction that holds Flyway's lock.
+    flyway
+        .getPluginRegister()
+        .getPlugins(PostgreSQLConfigurationExtension.class)
+        .forEach(postgres -> postgres.setTransactionalLock(false));
+    flyway.dataSource(database).load().migrate();
+  }
+}

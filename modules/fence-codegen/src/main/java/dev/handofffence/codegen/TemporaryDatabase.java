@@ -1,0 +1,146 @@
+package dev.handofffence.codegen;
+
+import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.sql.DataSource;
+import org.flywaydb.core.api.FlywayException;
+import org.postgresql.ds.PGSimpleDataSource;
+
+/** Provides an empty database, on an embedded server or on the one that the user has chosen. */
+final class TemporaryDatabase {
+
+  private static final String URL_SETTING = "FENCE_CODEGEN_URL";
+  private static final String USE_ANOTHER_SERVER =
+      "set "
+          + URL_SETTING
+          + " to the JDBC URL of a server on which you can create databases,"
+          + " such as jdbc:postgresql://localhost/postgres?user=postgres&password=...";
+
+  /** PostgreSQL reports the name of a missing object only in the text of its message. */
+  private static final Pattern MISSING_OBJECT =
+      Pattern.compile("ERROR: (role|database) \"(.+)\" does not exist");
+
+  private static final int MAX_MISSING_OBJECTS = 100;
+
+  /** Migrates and reads an empty database. */
+  @FunctionalInterface
+  interface Task {
+    void run(DataSource database) throws SQLException;
+  }
+
+  private TemporaryDatabase() {}
+
+  static void run(Task task) throws IOException, SQLException {
+    String serverUrl = System.getProperty(URL_SETTING, System.getenv(URL_SETTING));
+    if (serverUrl == null) {
+      runEmbedded(task);
+    } else {
+      runExternal(serverUrl, task);
+    }
+  }
+
+  /**
+   * Migrations often name roles or a database that an administrator has created. If one is missing,
+   * this starts again on a new server that has it. Continuing on the same server would be wrong,
+   * because a migration without a transaction may be half applied.
+   */
+  private static void runEmbedded(Task task) throws IOException, SQLException {
+    Set<String> preparation = new LinkedHashSet<>();
+    while (true) {
+      try (EmbeddedPostgres server = startEmbedded()) {
+        DataSource database = server.getPostgresDatabase();
+        for (String statement : preparation) {
+          execute(database, statement);
+        }
+        task.run(database);
+        return;
+      } catch (FlywayException e) {
+        SQLException failure = sqlFailure(e).orElseThrow(() -> e);
+        boolean canRetry = statementToFix(failure).map(preparation::add).orElse(false);
+        if (!canRetry || preparation.size() > MAX_MISSING_OBJECTS) {
+          throw new IllegalStateException(
+              e.getMessage()
+                  + "\nIf the migration needs an extension or a PostgreSQL version that the"
+                  + " embedded server lacks, "
+                  + USE_ANOTHER_SERVER,
+              e);
+        }
+      }
+    }
+  }
+
+  /** Creates no roles, because they would outlive the database and affect the whole server. */
+  private static void runExternal(String serverUrl, Task task) throws SQLException {
+    String name = "codegen_" + UUID.randomUUID().toString().replace("-", "");
+    execute(dataSource(serverUrl), "CREATE DATABASE " + name);
+    try {
+      PGSimpleDataSource database = dataSource(serverUrl);
+      database.setDatabaseName(name);
+      task.run(database);
+    } catch (FlywayException e) {
+      if (sqlFailure(e).flatMap(TemporaryDatabase::statementToFix).isPresent()) {
+        throw new IllegalStateException(
+            e.getMessage() + "\nCreate it on the server that " + URL_SETTING + " names.", e);
+      }
+      throw e;
+    } finally {
+      execute(dataSource(serverUrl), "DROP DATABASE " + name + " WITH (FORCE)");
+    }
+  }
+
+  private static Optional<SQLException> sqlFailure(FlywayException failure) {
+    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+      if (cause instanceof SQLException sql) {
+        return Optional.of(sql);
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static Optional<String> statementToFix(SQLException failure) {
+    Matcher missing = MISSING_OBJECT.matcher(String.valueOf(failure.getMessage()));
+    if (!missing.lookingAt()) {
+      return Optional.empty();
+    }
+    String name = '"' + missing.group(2).replace("\"", "\"\"") + '"';
+    // A migration may switch to the role, whose real privileges are unknown.
+    return Optional.of(
+        missing.group(1).equals("role")
+            ? "CREATE ROLE " + name + " SUPERUSER"
+            : "CREATE DATABASE " + name);
+  }
+
+  private static EmbeddedPostgres startEmbedded() {
+    try {
+      return EmbeddedPostgres.builder()
+          .setServerConfig("lc_messages", "C")
+          .setPGStartupWait(Duration.ofMinutes(5))
+          .start();
+    } catch (IOException | RuntimeException e) {
+      throw new IllegalStateException(
+          "Cannot start embedded PostgreSQL. Instead, " + USE_ANOTHER_SERVER, e);
+    }
+  }
+
+  private static PGSimpleDataSource dataSource(String serverUrl) {
+    PGSimpleDataSource source = new PGSimpleDataSource();
+    source.setUrl(serverUrl);
+    return source;
+  }
+
+  private static void execute(DataSource database, String sql) throws SQLException {
+    try (Connection connection = database.getConnection();
+        var statement = connection.createStatement()) {
+      statement.execute(sql);
+    }
+  }
+}
