@@ -16,11 +16,11 @@ import org.springframework.context.annotation.Bean;
 /** Registers the worker's health indicators on Spring Boot 4, which relocated the health API. */
 @AutoConfiguration(after = FenceAutoConfiguration.class)
 @ConditionalOnClass(HealthIndicator.class)
-@ConditionalOnBean(Database.class)
 @ConditionalOnEnabledHealthIndicator("fence")
 class Boot4HealthAutoConfiguration {
 
   @Bean
+  @ConditionalOnBean(Database.class)
   @ConditionalOnMissingBean(name = "fenceHealthIndicator")
   @Nullable HealthIndicator fenceHealthIndicator(ObjectProvider<Worker> workers) {
     Worker worker = workers.getIfAvailable();
@@ -35,7 +35,10 @@ class Boot4HealthAutoConfiguration {
     };
   }
 
-  /** Exists also without a worker, because a health group may name only existing indicators. */
+  /**
+   * Exists even without a worker or with {@code fence.enabled=false}, because a health group may
+   * name only existing indicators.
+   */
   @Bean
   @ConditionalOnMissingBean(name = "fenceLivenessHealthIndicator")
   HealthIndicator fenceLivenessHealthIndicator(ObjectProvider<Worker> workers) {

@@ -46,7 +46,7 @@ class LivenessTest {
 
   @Test
   void probe_failsOnlyForAStalledWorker() throws Exception {
-    try (var context = start(WorkerInAnyState.class)) {
+    try (var context = start(WorkerInAnyState.class, true)) {
       for (State state : State.values()) {
         STATE.set(state);
         assertThat(probe(context)).as(state.name()).isEqualTo(state == State.STALLED ? 503 : 200);
@@ -56,17 +56,25 @@ class LivenessTest {
 
   @Test
   void probe_passesInAProcessWithoutAWorker() throws Exception {
-    try (var context = start(Application.class)) {
+    try (var context = start(Application.class, true)) {
       assertThat(probe(context)).isEqualTo(200);
     }
   }
 
-  private static ConfigurableApplicationContext start(Class<?> beans) {
+  @Test
+  void probe_passesIfTheLibraryIsDisabled() throws Exception {
+    try (var context = start(Application.class, false)) {
+      assertThat(probe(context)).isEqualTo(200);
+    }
+  }
+
+  private static ConfigurableApplicationContext start(Class<?> beans, boolean enabled) {
     return new SpringApplication(Application.class, beans)
         .run(
             TestDatabase.deployed()
                 .settings(
                     "--server.port=0",
+                    "--fence.enabled=" + enabled,
                     "--spring.flyway.enabled=false",
                     "--fence.schema.mode=deploy",
                     "--management.endpoint.health.probes.enabled=true",
