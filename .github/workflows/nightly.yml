@@ -19,7 +19,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        rail: [packed, getting-started, reproducible, jooq, pgjdbc, strict, pgbouncer]
+        rail: [packed, getting-started, reproducible, jooq, oldest, strict, pgbouncer]
     steps:
       - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
       - uses: ./.github/actions/setup

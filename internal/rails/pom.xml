@@ -16,9 +16,11 @@
   <description>Release checks that write their results to JSON reports; not published.</description>
 
   <properties>
-    <!-- Newest supported version. The build uses the oldest. -->
+    <!-- Newest supported version. The build uses the oldest release line. -->
     <jooq.newest.version>3.21.9</jooq.newest.version><!-- needs JDK 21 -->
-    <!-- Oldest supported version. The build uses the newest. -->
+    <!-- Oldest supported versions. The library refuses older ones. -->
+    <flyway.oldest.version>10.10.0</flyway.oldest.version>
+    <jooq.oldest.version>3.19.8</jooq.oldest.version>
     <postgresql.oldest.version>42.7.3</postgresql.oldest.version>
   </properties>
 

@@ -31,7 +31,7 @@ final class Rails {
           new PackedRail(VERSIONS),
           new GettingStartedRail(VERSIONS),
           new JooqRail(VERSIONS),
-          new PgjdbcRail(VERSIONS),
+          new OldestRail(VERSIONS),
           new ReproducibleRail(),
           new TestRail("ordinary", run -> List.of("-Pfull"), run -> {}),
           new TestRail("strict", Rails::prepareStrictRun, Rails::verifyStrictRun),

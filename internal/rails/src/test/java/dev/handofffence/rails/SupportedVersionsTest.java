@@ -24,8 +24,19 @@ class SupportedVersionsTest {
 
   @Test
   void jooqRange_matchesTestedVersions() throws IOException {
-    assertThat(VERSIONS.get("jooq.version")).startsWith("3.19.");
-    assertThat(row("jOOQ")).contains("| 3.19 | " + VERSIONS.get("jooq.newest.version"));
+    assertThat(row("jOOQ"))
+        .contains(
+            "| "
+                + VERSIONS.get("jooq.oldest.version")
+                + " | "
+                + VERSIONS.get("jooq.newest.version"));
+  }
+
+  @Test
+  void flywayRange_matchesTestedVersions() throws IOException {
+    assertThat(row("Flyway"))
+        .contains("| " + VERSIONS.get("flyway.oldest.version") + " |")
+        .endsWith("| " + VERSIONS.get("flyway.version") + " |");
   }
 
   private static String row(String dependency) throws IOException {

@@ -1,0 +1,77 @@
+package dev.handofffence.rails;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/**
+ * Runs a sample application and the library's fast tests with exactly the oldest supported versions
+ * of jOOQ, Flyway and the PostgreSQL JDBC driver.
+ */
+record OldestRail(Versions versions) implements Rail {
+
+  /**
+   * The Surefire pattern of the tests to run. It omits the packages for which these versions are
+   * irrelevant.
+   */
+  private static final String TESTS =
+      "*Test,!**/architecture/*,!**/documents/*,!**/model/*,!**/crash/*";
+
+  /**
+   * The JUnit tag of the tests that use the driver's {@code autosave} option. They are excluded,
+   * because the library rejects that option on the oldest driver.
+   */
+  private static final String UNSUPPORTED_TAG = "autosave";
+
+  @Override
+  public String name() {
+    return "oldest";
+  }
+
+  @Override
+  public void run(RailRun run) throws IOException {
+    Publication publication = Publication.of(run, versions, Consumers.MODULES);
+    new Consumers(run, publication, versions)
+        .application("oldest versions", true, overrides().toArray(String[]::new));
+    test(run);
+    Conditions.allPassed(run);
+    Conditions.everyServer(run, "driver", Pattern.quote(oldest("postgresql")));
+  }
+
+  private void test(RailRun run) throws IOException {
+    Path source = run.copySource("tested");
+    List<String> arguments = new ArrayList<>(arguments(run));
+    arguments.addAll(overrides());
+    arguments.addAll(Image.of(versions).selectIfPossible(run));
+    try {
+      run.maven("test with the oldest versions", source, arguments);
+    } finally {
+      run.collectResults(source);
+    }
+  }
+
+  private static List<String> arguments(RailRun run) {
+    return List.of(
+        "test",
+        "-Dtest=" + TESTS,
+        "-Dsurefire.failIfNoSpecifiedTests=false",
+        "-Dfence.test.excludedGroups=slow,scale," + UNSUPPORTED_TAG,
+        "-Dfence.facts=" + run.serverFactsDirectory(),
+        "-pl",
+        "internal/test-support,fence-generated,fence-core");
+  }
+
+  private List<String> overrides() {
+    return List.of(
+        "-Djooq.version=" + oldest("jooq"),
+        "-Djooq.codegen.version=" + oldest("jooq"),
+        "-Dflyway.version=" + oldest("flyway"),
+        "-Dpostgresql.version=" + oldest("postgresql"));
+  }
+
+  private String oldest(String dependency) {
+    return versions.get(dependency + ".oldest.version");
+  }
+}
