@@ -5,6 +5,7 @@ import dev.handofffence.Evidence;
 import dev.handofffence.FenceException;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.internal.operations.StoreOperator;
+import dev.handofffence.internal.validation.Dependencies;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -46,6 +47,7 @@ public interface WorkOperator {
    * @return the operator
    */
   static WorkOperator of(DataSource dataSource) {
+    Dependencies.requireSupported();
     return new StoreOperator(dataSource);
   }
 

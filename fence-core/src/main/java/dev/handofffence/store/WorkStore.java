@@ -4,6 +4,7 @@ import dev.handofffence.Encryption;
 import dev.handofffence.FenceException;
 import dev.handofffence.internal.operations.admin.DefaultWorkStore;
 import dev.handofffence.internal.store.TimeLimits;
+import dev.handofffence.internal.validation.Dependencies;
 import dev.handofffence.operator.AuditInfo;
 import java.time.Duration;
 import java.util.List;
@@ -40,6 +41,7 @@ public interface WorkStore {
    * @return the store
    */
   static WorkStore of(DataSource dataSource) {
+    Dependencies.requireSupported();
     return new DefaultWorkStore(dataSource, Optional.empty());
   }
 
@@ -68,7 +70,8 @@ public interface WorkStore {
    *     if the schema is too new for this library; DUR430 if the server is a Citus data node
    * @throws org.jooq.exception.DataAccessException if a role does not exist or could bypass
    *     row-level security; no privileges are changed
-   * @throws IllegalStateException if Flyway is not on the class path
+   * @throws IllegalStateException if Flyway is missing or too old, or was packaged without its
+   *     service files
    */
   WorkStore deploy();
 

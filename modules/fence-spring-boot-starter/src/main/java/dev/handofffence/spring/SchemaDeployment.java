@@ -43,7 +43,7 @@ final class SchemaDeployment implements InitializingBean {
                         on,
                         AuditInfo.reason("fence.schema.detect-snapshots").actor("application")));
       } catch (IllegalStateException e) {
-        throw e.getCause() instanceof NoClassDefFoundError ? flywayMissing() : e;
+        throw e.getCause() instanceof ClassNotFoundException ? flywayMissing() : e;
       }
     } else if (schema.synchronousReplication() != null || schema.detectSnapshots() != null) {
       throw new SetupException(
@@ -54,7 +54,7 @@ final class SchemaDeployment implements InitializingBean {
 
   private static SetupException flywayMissing() {
     return new SetupException(
-        "fence.schema.mode=deploy requires Flyway, which is not on the class path.",
+        "fence.schema.mode=deploy requires Flyway's PostgreSQL module, which is not on the class path.",
         "Add org.flywaydb:flyway-database-postgresql. If the application has no migrations,"
             + " also set spring.flyway.enabled=false.");
   }

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.ServiceConfigurationError;
 import java.util.UUID;
 import javax.sql.DataSource;
 
@@ -47,18 +48,14 @@ public final class DefaultWorkStore implements WorkStore {
     return this;
   }
 
-  /**
-   * Applies the migrations. Flyway is an optional dependency. If it is missing, loading the class
-   * {@link Migration} fails, so the error has to be caught here, outside that class.
-   */
   private void migrate(MigrationHistorySql history) {
     try {
-      // Flyway's jar declares no module name, so the module descriptor cannot safely require it.
-      getClass().getModule().addReads(Class.forName("org.flywaydb.core.Flyway").getModule());
+      FlywayDependency.require();
       Migration.run(dataSource, history);
-    } catch (ClassNotFoundException | NoClassDefFoundError e) {
+    } catch (LinkageError | ServiceConfigurationError e) {
       throw new IllegalStateException(
-          "deploy() needs Flyway: add org.flywaydb:flyway-database-postgresql to the application",
+          "Cannot load Flyway. Use the same version of org.flywaydb:flyway-core and"
+              + " org.flywaydb:flyway-database-postgresql, with their dependencies.",
           e);
     }
   }
