@@ -20,6 +20,7 @@
     <jooq.newest.version>3.21.9</jooq.newest.version><!-- needs JDK 21 -->
     <!-- Oldest supported versions. The library refuses older ones. -->
     <flyway.oldest.version>10.10.0</flyway.oldest.version>
+    <jooq.codegen.oldest.version>3.19.19</jooq.codegen.oldest.version>
     <jooq.oldest.version>3.19.8</jooq.oldest.version>
     <postgresql.oldest.version>42.7.3</postgresql.oldest.version>
   </properties>

@@ -66,7 +66,7 @@ record OldestRail(Versions versions) implements Rail {
   private List<String> overrides() {
     return List.of(
         "-Djooq.version=" + oldest("jooq"),
-        "-Djooq.codegen.version=" + oldest("jooq"),
+        "-Djooq.codegen.version=" + oldest("jooq.codegen"),
         "-Dflyway.version=" + oldest("flyway"),
         "-Dpostgresql.version=" + oldest("postgresql"));
   }

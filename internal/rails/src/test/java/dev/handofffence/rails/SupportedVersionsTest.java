@@ -24,6 +24,8 @@ class SupportedVersionsTest {
 
   @Test
   void jooqRange_matchesTestedVersions() throws IOException {
+    assertThat(row("jOOQ plugin, with `fence-codegen`"))
+        .contains("| " + VERSIONS.get("jooq.codegen.oldest.version") + " |");
     assertThat(row("jOOQ"))
         .contains(
             "| "

@@ -2,6 +2,7 @@ package dev.handofffence.codegen;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.module.ModuleDescriptor.Version;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -61,6 +62,11 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
 
   private static final String LIBRARY_SCHEMA = "durable";
 
+  /**
+   * Early 3.19 releases cannot read foreign keys with this module's driver, and then omit tables.
+   */
+  private static final Version MIN_JOOQ = Version.parse("3.19.19");
+
   /** A regular expression for the objects in the library's schema that applications may use. */
   private static final String PUBLIC_OBJECTS = "work_status|read_scope";
 
@@ -105,7 +111,7 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
       files.addAll(Migrations.filesIn(module.resolve(buildFile)));
     }
     StringBuilder inputs =
-        new StringBuilder(Constants.FULL_VERSION)
+        new StringBuilder(jooqVersion())
             .append(" on ")
             .append(Runtime.version().feature())
             .append(" by ")
@@ -130,6 +136,7 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
     // False in the library's own build.
     boolean isApplication = !LIBRARY_SCHEMA.equals(migrations.settings().get("flyway.schemas"));
     if (isApplication) {
+      requireSupportedJooq();
       Migrations.applyLibraryTo(source);
     }
     migrations.applyTo(source);
@@ -140,6 +147,23 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
       if (isApplication) {
         generateLibraryTypes(connection);
       }
+    }
+  }
+
+  private static void requireSupportedJooq() {
+    if (Version.parse(jooqVersion()).compareTo(MIN_JOOQ) < 0) {
+      throw new IllegalStateException(
+          "jOOQ's code generator %s is too old. Upgrade the plugin to %s or later."
+              .formatted(jooqVersion(), MIN_JOOQ));
+    }
+  }
+
+  /** Uses reflection, because the compiler would copy the constant's value into this class. */
+  private static String jooqVersion() {
+    try {
+      return String.valueOf(Constants.class.getField("VERSION").get(null));
+    } catch (ReflectiveOperationException e) {
+      throw new IllegalStateException("Cannot read the version of jOOQ", e);
     }
   }
 
