@@ -1,6 +1,5 @@
 package dev.handofffence;
 
-import dev.handofffence.internal.validation.Arguments;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -10,32 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <R> the result type
  */
-public final class Evidence<R> {
-
-  private enum Kind {
-    APPLIED,
-    NOT_APPLIED,
-    NOT_FOUND,
-    REJECTED,
-    UNKNOWN
-  }
-
-  private final Kind kind;
-  private final @Nullable R result;
-  private final @Nullable String code;
-  private final @Nullable String reference;
-
-  private Evidence(Kind kind, @Nullable R result, @Nullable String code) {
-    this(kind, result, code, null);
-  }
-
-  private Evidence(
-      Kind kind, @Nullable R result, @Nullable String code, @Nullable String reference) {
-    this.reference = reference;
-    this.kind = kind;
-    this.result = result;
-    this.code = code;
-  }
+public sealed interface Evidence<R> permits DefaultEvidence {
 
   /**
    * Reports that the effect occurred.
@@ -44,8 +18,8 @@ public final class Evidence<R> {
    * @param result the provider's result, or null if it is not available
    * @return the evidence
    */
-  public static <R> Evidence<R> applied(@Nullable R result) {
-    return new Evidence<>(Kind.APPLIED, result, null);
+  static <R> Evidence<R> applied(@Nullable R result) {
+    return DefaultEvidence.applied(result);
   }
 
   /**
@@ -59,8 +33,8 @@ public final class Evidence<R> {
    * @param <R> the result type
    * @return the evidence
    */
-  public static <R> Evidence<R> notFound() {
-    return new Evidence<>(Kind.NOT_FOUND, null, null);
+  static <R> Evidence<R> notFound() {
+    return DefaultEvidence.notFound();
   }
 
   /**
@@ -71,8 +45,8 @@ public final class Evidence<R> {
    * @param <R> the result type
    * @return the evidence
    */
-  public static <R> Evidence<R> notApplied() {
-    return new Evidence<>(Kind.NOT_APPLIED, null, null);
+  static <R> Evidence<R> notApplied() {
+    return DefaultEvidence.notApplied();
   }
 
   /**
@@ -86,8 +60,8 @@ public final class Evidence<R> {
    *     characters
    * @return the evidence
    */
-  public static <R> Evidence<R> rejected(String code) {
-    return new Evidence<>(Kind.REJECTED, null, ExitCodes.sanitize(code));
+  static <R> Evidence<R> rejected(String code) {
+    return DefaultEvidence.rejected(code);
   }
 
   /**
@@ -96,8 +70,8 @@ public final class Evidence<R> {
    * @param <R> the result type
    * @return the evidence
    */
-  public static <R> Evidence<R> unknown() {
-    return new Evidence<>(Kind.UNKNOWN, null, null);
+  static <R> Evidence<R> unknown() {
+    return DefaultEvidence.unknown();
   }
 
   /**
@@ -108,47 +82,27 @@ public final class Evidence<R> {
    * @throws FenceException DUR100 if the reference is invalid, or unless this evidence is {@link
    *     #applied} or {@link #rejected}
    */
-  public Evidence<R> reference(String operation) {
-    Arguments.reference(operation);
-    if (kind != Kind.APPLIED && kind != Kind.REJECTED) {
-      throw Arguments.invalid("only applied() and rejected() evidence can have a reference");
-    }
-    return new Evidence<>(kind, result, code, operation);
-  }
+  Evidence<R> reference(String operation);
 
   /** {@return the provider's ID of the operation, if it was named} */
-  public Optional<String> reference() {
-    return Optional.ofNullable(reference);
-  }
+  Optional<String> reference();
 
   /** {@return whether the effect is known to have occurred} */
-  public boolean isApplied() {
-    return kind == Kind.APPLIED;
-  }
+  boolean isApplied();
 
   /** {@return whether the provider has no record of the job} */
-  public boolean isNotFound() {
-    return kind == Kind.NOT_FOUND;
-  }
+  boolean isNotFound();
 
   /** {@return whether the outcome is still unknown} */
-  public boolean isUnknown() {
-    return kind == Kind.UNKNOWN;
-  }
+  boolean isUnknown();
 
   /** {@return the provider's result, if available} */
-  public Optional<R> result() {
-    return Optional.ofNullable(result);
-  }
+  Optional<R> result();
 
   /** {@return the provider's reason if this is a rejection, otherwise empty} */
-  public Optional<String> rejectionCode() {
-    return Optional.ofNullable(code);
-  }
+  Optional<String> rejectionCode();
 
   /** Returns a description that omits the result. */
   @Override
-  public String toString() {
-    return "Evidence[" + kind + "]";
-  }
+  String toString();
 }

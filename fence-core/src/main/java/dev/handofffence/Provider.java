@@ -1,12 +1,7 @@
 package dev.handofffence;
 
 import dev.handofffence.internal.store.Identifiers;
-import dev.handofffence.internal.store.TimeLimits;
-import dev.handofffence.internal.validation.Arguments;
 import java.time.Duration;
-import java.util.List;
-import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /**
  * An external service that jobs call. All contracts that use a provider share its limits and
@@ -26,29 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @see WorkContract#provider(Provider)
  */
-public final class Provider {
-
-  private final String name;
-  private final Limit limit;
-  private final Limit limitPerScope;
-  private final int failureThreshold;
-  private final Duration cooldown;
-  private final boolean accountPerScope;
-
-  private Provider(
-      String name,
-      Limit limit,
-      Limit limitPerScope,
-      int failureThreshold,
-      Duration cooldown,
-      boolean accountPerScope) {
-    this.name = name;
-    this.limit = Objects.requireNonNull(limit, "limit");
-    this.limitPerScope = Objects.requireNonNull(limitPerScope, "limitPerScope");
-    this.failureThreshold = failureThreshold;
-    this.cooldown = cooldown;
-    this.accountPerScope = accountPerScope;
-  }
+public sealed interface Provider permits DefaultProvider {
 
   /**
    * Creates a provider without limits or a circuit breaker.
@@ -57,9 +30,9 @@ public final class Provider {
    * @return the provider
    * @throws FenceException DUR100 if the name is invalid
    */
-  public static Provider named(String name) {
+  static Provider named(String name) {
     Identifiers.check("provider name", name);
-    return new Provider(name, Limit.none(), Limit.none(), 0, Duration.ZERO, false);
+    return new DefaultProvider(name, Limit.none(), Limit.none(), 0, Duration.ZERO, false);
   }
 
   /**
@@ -68,14 +41,10 @@ public final class Provider {
    * @param limit the limit
    * @return a copy with this setting
    */
-  public Provider limit(Limit limit) {
-    return new Provider(name, limit, limitPerScope, failureThreshold, cooldown, accountPerScope);
-  }
+  Provider limit(Limit limit);
 
   /** {@return the limit for all scopes together} */
-  public Limit limit() {
-    return limit;
-  }
+  Limit limit();
 
   /**
    * Sets an additional limit that applies to each scope separately. Default: none.
@@ -83,14 +52,10 @@ public final class Provider {
    * @param limitPerScope the limit
    * @return a copy with this setting
    */
-  public Provider limitPerScope(Limit limitPerScope) {
-    return new Provider(name, limit, limitPerScope, failureThreshold, cooldown, accountPerScope);
-  }
+  Provider limitPerScope(Limit limitPerScope);
 
   /** {@return the limit for each scope} */
-  public Limit limitPerScope() {
-    return limitPerScope;
-  }
+  Limit limitPerScope();
 
   /**
    * Enables a circuit breaker, which keeps workers from claiming this provider's jobs after
@@ -104,11 +69,7 @@ public final class Provider {
    * @return a copy with this setting
    * @throws FenceException DUR100 if a value is out of range
    */
-  public Provider circuitBreaker(int failureThreshold, Duration cooldown) {
-    Arguments.between("failureThreshold", failureThreshold, 1, 10_000);
-    Arguments.between("cooldown", cooldown, Duration.ofMillis(100), TimeLimits.MAX_COOLDOWN);
-    return new Provider(name, limit, limitPerScope, failureThreshold, cooldown, accountPerScope);
-  }
+  Provider circuitBreaker(int failureThreshold, Duration cooldown);
 
   /**
    * Declares that each scope has its own account at the provider. The circuit breaker and {@link
@@ -117,47 +78,21 @@ public final class Provider {
    *
    * @return a copy with this setting
    */
-  public Provider accountPerScope() {
-    return new Provider(name, limit, limitPerScope, failureThreshold, cooldown, true);
-  }
+  Provider accountPerScope();
 
   /** {@return the provider name} */
-  public String name() {
-    return name;
-  }
+  String name();
 
   /** {@return the number of failures that opens the circuit, or 0 without a circuit breaker} */
-  public int failureThreshold() {
-    return failureThreshold;
-  }
+  int failureThreshold();
 
   /** {@return the time until the first probe, or zero without a circuit breaker} */
-  public Duration cooldown() {
-    return cooldown;
-  }
+  Duration cooldown();
 
   /** {@return whether each scope has its own account} */
-  public boolean hasAccountPerScope() {
-    return accountPerScope;
-  }
-
-  private List<Object> settings() {
-    return List.of(name, limit, limitPerScope, failureThreshold, cooldown, accountPerScope);
-  }
-
-  @Override
-  public boolean equals(@Nullable Object other) {
-    return other instanceof Provider that && settings().equals(that.settings());
-  }
-
-  @Override
-  public int hashCode() {
-    return settings().hashCode();
-  }
+  boolean hasAccountPerScope();
 
   /** Returns the name. */
   @Override
-  public String toString() {
-    return name;
-  }
+  String toString();
 }

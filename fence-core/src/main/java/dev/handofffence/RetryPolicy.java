@@ -1,11 +1,6 @@
 package dev.handofffence;
 
-import static dev.handofffence.internal.validation.Arguments.between;
-import static dev.handofffence.internal.validation.Arguments.format;
-import static dev.handofffence.internal.validation.Arguments.invalid;
-
 import java.time.Duration;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 
@@ -20,38 +15,7 @@ import java.util.Optional;
  * RetryPolicy.maxAttempts(10).backoff(Duration.ofSeconds(5), Duration.ofHours(1))
  * }</pre>
  */
-public final class RetryPolicy {
-
-  private static final int MAX_ATTEMPTS = 1_000_000;
-  private static final int MAX_OFFSETS = 256;
-  private static final Duration MIN_DURATION = Duration.ofMillis(1);
-  private static final Duration MAX_DELAY = Duration.ofDays(366);
-  private static final Duration MAX_AGE = Duration.ofDays(3_660);
-  private static final Duration DEFAULT_INITIAL_DELAY = Duration.ofSeconds(1);
-  private static final Duration DEFAULT_MAX_DELAY = Duration.ofMinutes(15);
-  private static final double DEFAULT_JITTER = 0.2;
-
-  private final int maxAttempts;
-  private final Duration initialDelay;
-  private final Duration maxDelay;
-  private final double jitter;
-  private final Optional<Duration> maxAge;
-  private final List<Duration> offsets;
-
-  private RetryPolicy(
-      int maxAttempts,
-      Duration initialDelay,
-      Duration maxDelay,
-      double jitter,
-      Optional<Duration> maxAge,
-      List<Duration> offsets) {
-    this.maxAttempts = maxAttempts;
-    this.initialDelay = initialDelay;
-    this.maxDelay = maxDelay;
-    this.jitter = jitter;
-    this.maxAge = maxAge;
-    this.offsets = offsets;
-  }
+public sealed interface RetryPolicy permits DefaultRetryPolicy {
 
   /**
    * Creates a policy that retries until its {@linkplain #maxAge(Duration) retry budget} is used up.
@@ -60,8 +24,8 @@ public final class RetryPolicy {
    * @return a policy with the default backoff and at most 1,000,000 attempts
    * @throws FenceException DUR100 if the value is out of range
    */
-  public static RetryPolicy during(Duration maxAge) {
-    return maxAttempts(MAX_ATTEMPTS).maxAge(maxAge);
+  static RetryPolicy during(Duration maxAge) {
+    return DefaultRetryPolicy.during(maxAge);
   }
 
   /**
@@ -71,9 +35,8 @@ public final class RetryPolicy {
    * @return a policy with the default backoff and an unlimited retry budget
    * @throws FenceException DUR100 if the value is out of range
    */
-  public static RetryPolicy maxAttempts(int maxAttempts) {
-    between("maxAttempts", maxAttempts, 1, MAX_ATTEMPTS);
-    return withDefaults(maxAttempts, List.of());
+  static RetryPolicy maxAttempts(int maxAttempts) {
+    return DefaultRetryPolicy.maxAttempts(maxAttempts);
   }
 
   /**
@@ -85,25 +48,8 @@ public final class RetryPolicy {
    * @return a policy with one attempt per offset
    * @throws FenceException DUR100 if the offsets are invalid
    */
-  public static RetryPolicy schedule(List<Duration> offsets) {
-    List<Duration> schedule = List.copyOf(offsets);
-    between("offsets size", schedule.size(), 1, MAX_OFFSETS);
-    if (!schedule.get(0).isZero()) {
-      throw invalid("offsets[0] must be zero, but was " + format(schedule.get(0)));
-    }
-    for (int i = 1; i < schedule.size(); i++) {
-      String name = "offsets[" + i + "]";
-      Duration offset = schedule.get(i);
-      if (!offset.equals(offset.truncatedTo(ChronoUnit.MICROS))) {
-        throw invalid(name + " must be in whole microseconds, but was " + offset);
-      }
-      if (offset.compareTo(schedule.get(i - 1)) <= 0) {
-        throw invalid(
-            name + " must be greater than the previous offset, but was " + format(offset));
-      }
-    }
-    between("the last offset", schedule.get(schedule.size() - 1), Duration.ZERO, MAX_AGE);
-    return withDefaults(schedule.size(), schedule);
+  static RetryPolicy schedule(List<Duration> offsets) {
+    return DefaultRetryPolicy.schedule(offsets);
   }
 
   /**
@@ -115,11 +61,7 @@ public final class RetryPolicy {
    * @return a copy with this setting
    * @throws FenceException DUR100 if a value is out of range
    */
-  public RetryPolicy backoff(Duration initialDelay, Duration maxDelay) {
-    between("initialDelay", initialDelay, MIN_DURATION, MAX_DELAY);
-    between("maxDelay", maxDelay, initialDelay, MAX_DELAY);
-    return new RetryPolicy(maxAttempts, initialDelay, maxDelay, jitter, maxAge, offsets);
-  }
+  RetryPolicy backoff(Duration initialDelay, Duration maxDelay);
 
   /**
    * Shortens each backoff delay by a random fraction, so that jobs that failed together do not
@@ -130,12 +72,7 @@ public final class RetryPolicy {
    * @return a copy with this setting
    * @throws FenceException DUR100 if the value is out of range
    */
-  public RetryPolicy jitter(double jitter) {
-    if (Double.isNaN(jitter) || jitter < 0 || jitter > 1) {
-      throw invalid("jitter must be between 0 and 1, but was " + jitter);
-    }
-    return new RetryPolicy(maxAttempts, initialDelay, maxDelay, jitter, maxAge, offsets);
-  }
+  RetryPolicy jitter(double jitter);
 
   /**
    * Sets the retry budget: the total time for failed attempts and their backoff. The budget
@@ -148,53 +85,23 @@ public final class RetryPolicy {
    * @return a copy with this setting
    * @throws FenceException DUR100 if the value is out of range
    */
-  public RetryPolicy maxAge(Duration maxAge) {
-    between("maxAge", maxAge, MIN_DURATION, MAX_AGE);
-    if (!offsets.isEmpty() && maxAge.compareTo(offsets.get(offsets.size() - 1)) <= 0) {
-      throw invalid(
-          "maxAge must be greater than the last offset of the schedule, but was " + format(maxAge));
-    }
-    return new RetryPolicy(
-        maxAttempts, initialDelay, maxDelay, jitter, Optional.of(maxAge), offsets);
-  }
+  RetryPolicy maxAge(Duration maxAge);
 
   /** {@return the maximum number of attempts, including the first} */
-  public int maxAttempts() {
-    return maxAttempts;
-  }
+  int maxAttempts();
 
   /** {@return the delay before the first retry} */
-  public Duration initialDelay() {
-    return initialDelay;
-  }
+  Duration initialDelay();
 
   /** {@return the maximum delay between attempts} */
-  public Duration maxDelay() {
-    return maxDelay;
-  }
+  Duration maxDelay();
 
   /** {@return the maximum fraction by which a backoff delay is shortened} */
-  public double jitter() {
-    return jitter;
-  }
+  double jitter();
 
   /** {@return the retry budget, or empty if unlimited} */
-  public Optional<Duration> maxAge() {
-    return maxAge;
-  }
+  Optional<Duration> maxAge();
 
   /** {@return the offsets passed to {@link #schedule}, or an empty list for any other policy} */
-  public List<Duration> offsets() {
-    return offsets;
-  }
-
-  private static RetryPolicy withDefaults(int attempts, List<Duration> offsets) {
-    return new RetryPolicy(
-        attempts,
-        DEFAULT_INITIAL_DELAY,
-        DEFAULT_MAX_DELAY,
-        DEFAULT_JITTER,
-        Optional.empty(),
-        offsets);
-  }
+  List<Duration> offsets();
 }

@@ -1,15 +1,10 @@
 package dev.handofffence;
 
-import dev.handofffence.internal.schedule.Recurrence;
-import dev.handofffence.internal.store.Identifiers;
-import dev.handofffence.internal.validation.Arguments;
 import java.time.DayOfWeek;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalTime;
-import java.util.Objects;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Enqueues one job for each day, week or month, or for each planned time of a cron expression or
@@ -32,26 +27,19 @@ import org.jspecify.annotations.Nullable;
  * #monthly}. It runs once per period, even if its day, time or time zone changes, and it enqueues
  * every missed period.
  */
-public final class Schedule {
+public sealed interface Schedule permits DefaultSchedule {
+
   /** The job header that contains the planned time as an ISO 8601 instant. */
-  public static final String PLANNED_TIME_HEADER = "fence.planned-time";
+  String PLANNED_TIME_HEADER = "fence.planned-time";
 
   /** The job header that contains the period of a calendar schedule's job. */
-  public static final String PERIOD_HEADER = "fence.period";
+  String PERIOD_HEADER = "fence.period";
 
   /** The day that makes a {@link #monthly} schedule run on the last day of every month. */
-  public static final int LAST_DAY = 31;
-
-  /**
-   * The maximum name length. The name and the planned time must fit into a 200-character job key.
-   */
-  private static final int MAX_NAME_LENGTH = 160;
-
-  /** A job can have 20 headers, two of which describe its run. */
-  private static final int MAX_HEADERS = 18;
+  int LAST_DAY = 31;
 
   /** What happens to runs that were missed, for example because no worker was running. */
-  public enum CatchUp {
+  enum CatchUp {
     /** Enqueues the most recent run and skips the others. */
     LATEST,
     /** Enqueues every run. The jobs may execute concurrently. */
@@ -61,39 +49,11 @@ public final class Schedule {
   }
 
   /** What happens to a run while the schedule's previous job is unfinished. */
-  public enum Overlap {
+  enum Overlap {
     /** Enqueues the run. */
     ALLOW,
     /** Skips the run. Retrying, pending and suspended jobs also count as unfinished. */
     SKIP
-  }
-
-  private final WorkRequest<?, ?> template;
-  private final Recurrence recurrence;
-  private final CatchUp catchUp;
-  private final Overlap overlap;
-  private final @Nullable String formerName;
-
-  private Schedule(
-      WorkRequest<?, ?> template,
-      Recurrence recurrence,
-      CatchUp catchUp,
-      Overlap overlap,
-      @Nullable String formerName) {
-    Objects.requireNonNull(catchUp, "catchUp");
-    if (recurrence.isCalendar() && (catchUp != CatchUp.ALL || overlap == Overlap.SKIP)) {
-      throw Arguments.invalid(
-          "a calendar schedule runs every period; to skip runs, use Schedule.cron()");
-    } else if (catchUp == CatchUp.ALL && overlap == Overlap.SKIP) {
-      throw Arguments.invalid(
-          "CatchUp.ALL cannot be combined with Overlap.SKIP, which would skip the missed runs."
-              + " To run all of them one at a time, use a Provider with Limit.concurrency(1)");
-    }
-    this.template = template;
-    this.recurrence = recurrence;
-    this.catchUp = catchUp;
-    this.overlap = Objects.requireNonNull(overlap, "overlap");
-    this.formerName = formerName;
   }
 
   /**
@@ -105,8 +65,8 @@ public final class Schedule {
    * @return the schedule
    * @throws FenceException DUR100 if an argument is invalid
    */
-  public static Schedule daily(LocalTime time, String zone, WorkRequest<?, ?> request) {
-    return of(Recurrence.calendar("daily", time, zone), request);
+  static Schedule daily(LocalTime time, String zone, WorkRequest<?, ?> request) {
+    return DefaultSchedule.daily(time, zone, request);
   }
 
   /**
@@ -120,9 +80,8 @@ public final class Schedule {
    * @return the schedule
    * @throws FenceException DUR100 if an argument is invalid
    */
-  public static Schedule weekly(
-      DayOfWeek day, LocalTime time, String zone, WorkRequest<?, ?> request) {
-    return of(Recurrence.calendar("weekly on " + day.name(), time, zone), request);
+  static Schedule weekly(DayOfWeek day, LocalTime time, String zone, WorkRequest<?, ?> request) {
+    return DefaultSchedule.weekly(day, time, zone, request);
   }
 
   /**
@@ -135,9 +94,8 @@ public final class Schedule {
    * @return the schedule
    * @throws FenceException DUR100 if an argument is invalid
    */
-  public static Schedule monthly(int day, LocalTime time, String zone, WorkRequest<?, ?> request) {
-    Arguments.between("day", day, 1, LAST_DAY);
-    return of(Recurrence.calendar("monthly on day " + day, time, zone), request);
+  static Schedule monthly(int day, LocalTime time, String zone, WorkRequest<?, ?> request) {
+    return DefaultSchedule.monthly(day, time, zone, request);
   }
 
   /**
@@ -156,8 +114,8 @@ public final class Schedule {
    * @throws FenceException DUR100 if an argument is invalid. An expression is also invalid if it
    *     never fires, or if it restricts both the day of month and the day of week
    */
-  public static Schedule cron(String expression, String zone, WorkRequest<?, ?> request) {
-    return of(Recurrence.cron(expression, zone), request);
+  static Schedule cron(String expression, String zone, WorkRequest<?, ?> request) {
+    return DefaultSchedule.cron(expression, zone, request);
   }
 
   /**
@@ -169,15 +127,8 @@ public final class Schedule {
    * @return the schedule
    * @throws FenceException DUR100 if an argument is invalid
    */
-  public static Schedule every(Duration interval, WorkRequest<?, ?> request) {
-    return of(Recurrence.every(interval), request);
-  }
-
-  private static Schedule of(Recurrence recurrence, WorkRequest<?, ?> request) {
-    Identifiers.check("name", Arguments.length("name", request.key(), 1, MAX_NAME_LENGTH));
-    Arguments.between("header count of a schedule", request.headers().size(), 0, MAX_HEADERS);
-    CatchUp catchUp = recurrence.isCalendar() ? CatchUp.ALL : CatchUp.LATEST;
-    return new Schedule(request, recurrence, catchUp, Overlap.ALLOW, null);
+  static Schedule every(Duration interval, WorkRequest<?, ?> request) {
+    return DefaultSchedule.every(interval, request);
   }
 
   /**
@@ -187,7 +138,7 @@ public final class Schedule {
    * @return a day, week or month, such as {@code 2027-01-15}, {@code 2027-W02} or {@code 2027-01};
    *     empty if no calendar schedule enqueued the job
    */
-  public static Optional<String> period(Work<?, ?> work) {
+  static Optional<String> period(Work<?, ?> work) {
     return Optional.ofNullable(work.headers().get(PERIOD_HEADER));
   }
 
@@ -200,10 +151,7 @@ public final class Schedule {
    * @return a copy with this setting
    * @throws FenceException DUR100 if the name is invalid
    */
-  public Schedule renamedFrom(String name) {
-    Identifiers.check("name", Arguments.length("name", name, 1, MAX_NAME_LENGTH));
-    return new Schedule(template, recurrence, catchUp, overlap, name);
-  }
+  Schedule renamedFrom(String name);
 
   /**
    * Returns the time for which a job was planned. Use it instead of the clock to determine what a
@@ -212,7 +160,7 @@ public final class Schedule {
    * @param work a job
    * @return the planned time, or empty if no schedule enqueued the job
    */
-  public static Optional<Instant> plannedTime(Work<?, ?> work) {
+  static Optional<Instant> plannedTime(Work<?, ?> work) {
     return Optional.ofNullable(work.headers().get(PLANNED_TIME_HEADER)).map(Instant::parse);
   }
 
@@ -224,9 +172,7 @@ public final class Schedule {
    * @return a copy with this setting
    * @throws FenceException DUR100 if the value is out of range
    */
-  public Schedule startingAt(Instant start) {
-    return new Schedule(template, recurrence.startingAt(start), catchUp, overlap, formerName);
-  }
+  Schedule startingAt(Instant start);
 
   /**
    * Sets the policy for missed runs. Default: {@link CatchUp#LATEST}, or {@link CatchUp#ALL} for a
@@ -237,9 +183,7 @@ public final class Schedule {
    * @throws FenceException DUR100 for {@link CatchUp#ALL} with {@link Overlap#SKIP}, or if a
    *     calendar schedule would skip runs
    */
-  public Schedule catchUp(CatchUp policy) {
-    return new Schedule(template, recurrence, policy, overlap, formerName);
-  }
+  Schedule catchUp(CatchUp policy);
 
   /**
    * Sets the policy for runs whose predecessor is unfinished. Default: {@link Overlap#ALLOW}.
@@ -248,9 +192,7 @@ public final class Schedule {
    * @return a copy with this setting
    * @throws FenceException DUR100 for {@link Overlap#SKIP} with {@link CatchUp#ALL}
    */
-  public Schedule overlap(Overlap policy) {
-    return new Schedule(template, recurrence, catchUp, policy, formerName);
-  }
+  Schedule overlap(Overlap policy);
 
   /**
    * Calculates a planned time without accessing the database.
@@ -259,56 +201,36 @@ public final class Schedule {
    * @return the first planned time after that instant
    * @throws FenceException DUR100 if the value is out of range
    */
-  public Instant nextAfter(Instant after) {
-    return recurrence.next(Recurrence.checkTime("after", after)).at();
-  }
+  Instant nextAfter(Instant after);
 
   /**
    * {@return the name} It is unique in its scope, and has 1 to 160 characters from {@code A-Z a-z
    * 0-9 . _ : -}.
    */
-  public String name() {
-    return template.key();
-  }
+  String name();
 
   /** {@return the name that was passed to {@link #renamedFrom}} */
-  public Optional<String> formerName() {
-    return Optional.ofNullable(formerName);
-  }
+  Optional<String> formerName();
 
   /** {@return the request that each run enqueues under its own key} */
-  public WorkRequest<?, ?> template() {
-    return template;
-  }
+  WorkRequest<?, ?> template();
 
   /** {@return the calendar rule, the cron expression, or the interval in ISO 8601 format} */
-  public String expression() {
-    return recurrence.expression();
-  }
+  String expression();
 
   /** {@return the time zone ID, or empty for an interval} */
-  public Optional<String> zone() {
-    return Optional.of(recurrence.zone()).filter(id -> !id.isEmpty());
-  }
+  Optional<String> zone();
 
   /** {@return the earliest planned time} */
-  public Instant start() {
-    return recurrence.start();
-  }
+  Instant start();
 
   /** {@return the policy for missed runs} */
-  public CatchUp catchUp() {
-    return catchUp;
-  }
+  CatchUp catchUp();
 
   /** {@return the policy for runs whose predecessor is unfinished} */
-  public Overlap overlap() {
-    return overlap;
-  }
+  Overlap overlap();
 
   /** Returns a description that omits the name and payload, which may contain personal data. */
   @Override
-  public String toString() {
-    return "Schedule[" + expression() + ", contract=" + template.contract() + "]";
-  }
+  String toString();
 }

@@ -1,26 +1,14 @@
 package dev.handofffence.operator;
 
-import dev.handofffence.Effect;
-import dev.handofffence.Problem;
 import java.time.Instant;
-import java.util.Objects;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Why a job has its {@linkplain WorkView#status() status}, and how long it waits.
  *
  * <p>Immutable, and compared by value.
  */
-public final class Explanation {
-
-  private final String text;
-  private final Optional<Instant> until;
-
-  private Explanation(String text, Optional<Instant> until) {
-    this.text = text;
-    this.until = until;
-  }
+public sealed interface Explanation permits DefaultExplanation {
 
   /**
    * Explains the status of a job. If the job waits for both its due time and flow control, the
@@ -30,10 +18,8 @@ public final class Explanation {
    * @param flow the result of {@link FlowAdmin#waiting} for the job
    * @return the explanation
    */
-  public static Explanation of(WorkView work, Optional<FlowWait> flow) {
-    return flow.filter(wait -> work.status() != WorkStatus.BLOCKED && outlastsDueTime(wait, work))
-        .map(Explanation::of)
-        .orElseGet(() -> ofStatus(work));
+  static Explanation of(WorkView work, Optional<FlowWait> flow) {
+    return DefaultExplanation.of(work, flow);
   }
 
   /**
@@ -42,103 +28,16 @@ public final class Explanation {
    * @param wait the wait of a job or provider
    * @return the explanation
    */
-  public static Explanation of(FlowWait wait) {
-    String text =
-        switch (wait.reason()) {
-          case PAUSED -> "Paused until an operator resumes it";
-          case CIRCUIT_OPEN -> "The circuit breaker is open";
-          case THROTTLED -> "Throttled by the provider";
-          case RATE_LIMIT -> "Waiting for the rate limit";
-          case CONCURRENCY_LIMIT -> "At the concurrency limit until a running job finishes";
-        };
-    return new Explanation(text, wait.until());
+  static Explanation of(FlowWait wait) {
+    return DefaultExplanation.of(wait);
   }
 
   /** {@return an English phrase for display; the wording may change in any release} */
-  public String text() {
-    return text;
-  }
+  String text();
 
   /**
    * {@return when the wait ends, by the database clock; empty if the job is not waiting or the end
    * is unknown}
    */
-  public Optional<Instant> until() {
-    return until;
-  }
-
-  @Override
-  public boolean equals(@Nullable Object other) {
-    return other instanceof Explanation that && text.equals(that.text) && until.equals(that.until);
-  }
-
-  @Override
-  public int hashCode() {
-    return Objects.hash(text, until);
-  }
-
-  @Override
-  public String toString() {
-    return "Explanation[text=%s, until=%s]".formatted(text, until);
-  }
-
-  /**
-   * Returns whether flow control delays the job beyond its due time. A concurrency limit has no
-   * known end, so it counts only once the job is due.
-   */
-  private static boolean outlastsDueTime(FlowWait wait, WorkView work) {
-    if (wait.reason() == FlowWait.Reason.CONCURRENCY_LIMIT) {
-      return work.isDue();
-    }
-    return wait.until().orElse(Instant.MAX).isAfter(work.dueAt().orElse(Instant.MAX));
-  }
-
-  private static Explanation ofStatus(WorkView work) {
-    return switch (work.status()) {
-      case SCHEDULED -> new Explanation("Waiting for its start time", work.dueAt());
-      case BLOCKED ->
-          untimed(
-              work.blockedBy()
-                  .map(key -> "Blocked by " + key + ", which has the same ordering key")
-                  .orElse("Next in line, and waiting for a worker to unblock it"));
-      case QUEUED, RETRYING ->
-          work.isDue()
-              ? untimed("Waiting for a free worker that runs this type of job")
-              : new Explanation("Backing off", work.dueAt());
-      case RUNNING -> untimed("Claimed by a worker");
-      case PENDING -> new Explanation("Waiting for the provider's outcome", work.dueAt());
-      case NEEDS_ATTENTION ->
-          untimed(
-              isResolved(work)
-                  ? "Waiting for an operator to retry or cancel it"
-                  : describeSuspension(work));
-      case SUCCEEDED ->
-          untimed(work.effect() == Effect.YES ? "Confirmed" : "Its success no longer stands");
-      case FAILED ->
-          untimed(work.isRejected() ? "Rejected by the provider" : "No further attempt is planned");
-      case CANCELED -> untimed("Canceled before it completed");
-    };
-  }
-
-  /**
-   * Returns whether the job was suspended as ambiguous and has since been resolved as not applied.
-   * Such a job keeps its original suspend reason, which no longer explains why it waits.
-   */
-  private static boolean isResolved(WorkView work) {
-    return !work.isAmbiguous()
-        && work.suspendReason().orElseThrow().problem() == Problem.AMBIGUOUS_OUTCOME;
-  }
-
-  private static String describeSuspension(WorkView work) {
-    SuspendReason reason = work.suspendReason().orElseThrow();
-    return reason.description()
-        + work.awaitedWorker()
-            .filter(worker -> reason == SuspendReason.AWAITING_SENDER)
-            .map(worker -> ": " + worker)
-            .orElse("");
-  }
-
-  private static Explanation untimed(String text) {
-    return new Explanation(text, Optional.empty());
-  }
+  Optional<Instant> until();
 }

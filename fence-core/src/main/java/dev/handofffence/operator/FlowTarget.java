@@ -1,11 +1,7 @@
 package dev.handofffence.operator;
 
 import dev.handofffence.FenceException;
-import dev.handofffence.internal.store.Identifiers;
-import dev.handofffence.internal.validation.Arguments;
-import java.util.Objects;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The jobs that a pause or a limit applies to. A target selects the jobs of a provider, a contract
@@ -13,25 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Immutable, and compared by value.
  */
-public final class FlowTarget {
-
-  private final Optional<String> provider;
-  private final Optional<String> contract;
-  private final Optional<String> scope;
-
-  private FlowTarget(Optional<String> provider, Optional<String> contract, Optional<String> scope) {
-    provider.ifPresent(name -> Identifiers.check("provider name", name));
-    contract.ifPresent(name -> Identifiers.check("contract name", name));
-    scope.ifPresent(name -> Identifiers.check("scope id", name));
-    if (provider.isPresent() && contract.isPresent()) {
-      throw Arguments.invalid("specify either a provider or a contract, not both");
-    } else if (provider.isEmpty() && contract.isEmpty() && scope.isEmpty()) {
-      throw Arguments.invalid("specify a provider, a contract or a scope");
-    }
-    this.provider = provider;
-    this.contract = contract;
-    this.scope = scope;
-  }
+public sealed interface FlowTarget permits DefaultFlowTarget {
 
   /**
    * Selects the jobs of a provider. If a contract declares no provider, the contract's name serves
@@ -41,8 +19,8 @@ public final class FlowTarget {
    * @return the target
    * @throws FenceException DUR100 if the name is invalid
    */
-  public static FlowTarget ofProvider(String name) {
-    return new FlowTarget(Optional.of(name), Optional.empty(), Optional.empty());
+  static FlowTarget ofProvider(String name) {
+    return new DefaultFlowTarget(Optional.of(name), Optional.empty(), Optional.empty());
   }
 
   /**
@@ -52,8 +30,8 @@ public final class FlowTarget {
    * @return the target
    * @throws FenceException DUR100 if the name is invalid
    */
-  public static FlowTarget ofContract(String name) {
-    return new FlowTarget(Optional.empty(), Optional.of(name), Optional.empty());
+  static FlowTarget ofContract(String name) {
+    return new DefaultFlowTarget(Optional.empty(), Optional.of(name), Optional.empty());
   }
 
   /**
@@ -63,8 +41,8 @@ public final class FlowTarget {
    * @return the target
    * @throws FenceException DUR100 if the name is invalid
    */
-  public static FlowTarget ofScope(String name) {
-    return new FlowTarget(Optional.empty(), Optional.empty(), Optional.of(name));
+  static FlowTarget ofScope(String name) {
+    return new DefaultFlowTarget(Optional.empty(), Optional.empty(), Optional.of(name));
   }
 
   /**
@@ -77,9 +55,9 @@ public final class FlowTarget {
    * @throws FenceException DUR100 if a name is invalid, if all three arguments are empty, or if
    *     both a provider and a contract are given
    */
-  public static FlowTarget of(
+  static FlowTarget of(
       Optional<String> provider, Optional<String> contract, Optional<String> scope) {
-    return new FlowTarget(provider, contract, scope);
+    return new DefaultFlowTarget(provider, contract, scope);
   }
 
   /**
@@ -89,45 +67,14 @@ public final class FlowTarget {
    * @return the target
    * @throws FenceException DUR100 if the name is invalid
    */
-  public FlowTarget inScope(String name) {
-    return new FlowTarget(provider, contract, Optional.of(name));
-  }
+  FlowTarget inScope(String name);
 
   /** {@return the provider name, or empty for any} */
-  public Optional<String> provider() {
-    return provider;
-  }
+  Optional<String> provider();
 
   /** {@return the contract name, or empty for any} */
-  public Optional<String> contract() {
-    return contract;
-  }
+  Optional<String> contract();
 
   /** {@return the scope, or empty for all scopes} */
-  public Optional<String> scope() {
-    return scope;
-  }
-
-  @Override
-  public boolean equals(@Nullable Object other) {
-    return other instanceof FlowTarget that
-        && provider.equals(that.provider)
-        && contract.equals(that.contract)
-        && scope.equals(that.scope);
-  }
-
-  @Override
-  public int hashCode() {
-    return Objects.hash(provider, contract, scope);
-  }
-
-  /** Omits the scope, which may identify a customer. */
-  @Override
-  public String toString() {
-    return provider
-            .map("provider "::concat)
-            .or(() -> contract.map("contract "::concat))
-            .orElse("all jobs")
-        + (scope.isPresent() ? " in one scope" : "");
-  }
+  Optional<String> scope();
 }

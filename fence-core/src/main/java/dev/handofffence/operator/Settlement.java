@@ -1,12 +1,9 @@
 package dev.handofffence.operator;
 
 import dev.handofffence.FenceException;
-import dev.handofffence.internal.validation.Arguments;
 import java.time.Instant;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * What a provider's settlement report covers (protocol section 7). The report is expected to list
@@ -14,25 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Immutable, and compared by value.
  */
-public final class Settlement {
-
-  private final Set<String> contracts;
-  private final Instant from;
-  private final Instant to;
-  private final Optional<String> scope;
-
-  private Settlement(Set<String> contracts, Instant from, Instant to, Optional<String> scope) {
-    contracts = Set.copyOf(contracts);
-    Arguments.between("contracts size", contracts.size(), 1, 1_000);
-    contracts.forEach(name -> Arguments.length("contract", name, 1, 200));
-    from = Arguments.startTime("from", from);
-    to = Arguments.startTime("to", to);
-    Arguments.period(from, to);
-    this.contracts = contracts;
-    this.from = from;
-    this.to = to;
-    this.scope = scope;
-  }
+public sealed interface Settlement permits DefaultSettlement {
 
   /**
    * Describes a report that covers one contract in all scopes.
@@ -43,8 +22,8 @@ public final class Settlement {
    * @return the settlement
    * @throws FenceException DUR100 unless the period ends after its start
    */
-  public static Settlement of(String contract, Instant from, Instant to) {
-    return new Settlement(Set.of(contract), from, to, Optional.empty());
+  static Settlement of(String contract, Instant from, Instant to) {
+    return new DefaultSettlement(Set.of(contract), from, to, Optional.empty());
   }
 
   /**
@@ -57,8 +36,8 @@ public final class Settlement {
    * @throws FenceException DUR100 if there is no contract, or unless the period ends after its
    *     start
    */
-  public static Settlement of(Set<String> contracts, Instant from, Instant to) {
-    return new Settlement(contracts, from, to, Optional.empty());
+  static Settlement of(Set<String> contracts, Instant from, Instant to) {
+    return new DefaultSettlement(contracts, from, to, Optional.empty());
   }
 
   /**
@@ -67,47 +46,17 @@ public final class Settlement {
    * @param name the scope
    * @return a copy with this scope
    */
-  public Settlement inScope(String name) {
-    return new Settlement(contracts, from, to, Optional.of(name));
-  }
+  Settlement inScope(String name);
 
   /** {@return the names of the contracts whose operations the report lists; at least one} */
-  public Set<String> contracts() {
-    return contracts;
-  }
+  Set<String> contracts();
 
   /** {@return the start of the period, inclusive} */
-  public Instant from() {
-    return from;
-  }
+  Instant from();
 
   /** {@return the end of the period, exclusive} */
-  public Instant to() {
-    return to;
-  }
+  Instant to();
 
   /** {@return the only scope that the report covers, or empty for all scopes} */
-  public Optional<String> scope() {
-    return scope;
-  }
-
-  @Override
-  public boolean equals(@Nullable Object other) {
-    return other instanceof Settlement that
-        && contracts.equals(that.contracts)
-        && from.equals(that.from)
-        && to.equals(that.to)
-        && scope.equals(that.scope);
-  }
-
-  @Override
-  public int hashCode() {
-    return Objects.hash(contracts, from, to, scope);
-  }
-
-  /** Omits the scope, which may identify a customer. */
-  @Override
-  public String toString() {
-    return "Settlement[" + contracts + " from " + from + " to " + to + "]";
-  }
+  Optional<String> scope();
 }

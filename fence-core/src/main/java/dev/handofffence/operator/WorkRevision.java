@@ -1,9 +1,6 @@
 package dev.handofffence.operator;
 
-import dev.handofffence.internal.store.Identifiers;
-import java.util.Objects;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Identifies a job and the revision that an operator reviewed. With {@link WorkFilter#exactly}, a
@@ -11,19 +8,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Immutable, and compared by value.
  */
-public final class WorkRevision {
-
-  private final String scope;
-  private final UUID workId;
-  private final long revision;
-
-  private WorkRevision(String scope, UUID workId, long revision) {
-    Identifiers.check("scope", scope);
-    Objects.requireNonNull(workId, "workId");
-    this.scope = scope;
-    this.workId = workId;
-    this.revision = revision;
-  }
+public sealed interface WorkRevision permits DefaultWorkRevision {
 
   /**
    * Identifies a revision of a job.
@@ -34,41 +19,16 @@ public final class WorkRevision {
    * @return the revision
    * @throws dev.handofffence.FenceException DUR100 if the scope is not a valid identifier
    */
-  public static WorkRevision of(String scope, UUID workId, long revision) {
-    return new WorkRevision(scope, workId, revision);
+  static WorkRevision of(String scope, UUID workId, long revision) {
+    return new DefaultWorkRevision(scope, workId, revision);
   }
 
   /** {@return the job's scope} */
-  public String scope() {
-    return scope;
-  }
+  String scope();
 
   /** {@return the job ID} */
-  public UUID workId() {
-    return workId;
-  }
+  UUID workId();
 
   /** {@return the {@linkplain WorkView#revision() revision} that was seen} */
-  public long revision() {
-    return revision;
-  }
-
-  @Override
-  public boolean equals(@Nullable Object other) {
-    return other instanceof WorkRevision that
-        && scope.equals(that.scope)
-        && workId.equals(that.workId)
-        && revision == that.revision;
-  }
-
-  @Override
-  public int hashCode() {
-    return Objects.hash(scope, workId, revision);
-  }
-
-  /** Omits the scope, which may identify a customer. */
-  @Override
-  public String toString() {
-    return "WorkRevision[" + workId + " " + revision + "]";
-  }
+  long revision();
 }

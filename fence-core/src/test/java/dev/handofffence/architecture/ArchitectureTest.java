@@ -43,6 +43,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.stream.Stream;
 import org.jooq.DSLContext;
 import org.jooq.DataType;
 import org.jooq.Name;
@@ -76,7 +77,7 @@ class ArchitectureTest {
    * an exception: any type may use it.
    */
   private static final DescribedPredicate<JavaClass> ENTRY_POINTS =
-      JavaClass.Predicates.belongToAnyOf(
+      withImplementations(
           WorkQueue.class,
           WorkContract.class,
           SendCheck.class,
@@ -254,6 +255,16 @@ class ArchitectureTest {
           .areNotAssignableTo(RuntimeException.class)
           .should()
           .haveModifier(com.tngtech.archunit.core.domain.JavaModifier.FINAL);
+
+  /** Matches the given types, and the classes that implement the sealed ones. */
+  private static DescribedPredicate<JavaClass> withImplementations(Class<?>... types) {
+    Stream<Class<?>> implementations =
+        Stream.of(types)
+            .filter(Class::isSealed)
+            .flatMap(type -> Stream.of(type.getPermittedSubclasses()));
+    return JavaClass.Predicates.belongToAnyOf(
+        Stream.concat(Stream.of(types), implementations).toArray(Class<?>[]::new));
+  }
 
   private static DescribedPredicate<JavaAccess<?>> startsAThread() {
     Set<Class<?>> starters =

@@ -1,39 +1,18 @@
 package dev.handofffence.test;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
-import jakarta.mail.MessagingException;
-import jakarta.mail.Session;
 import jakarta.mail.internet.MimeMessage;
-import java.io.BufferedReader;
-import java.io.ByteArrayInputStream;
-import java.io.IOException;
-import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
-import java.net.Socket;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Deque;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
-import java.util.Properties;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A local SMTP server for tests. It accepts any login and every message, unless you plan another
  * reply. It has no TLS. It needs Jakarta Mail, which {@code fence-mail} includes. Thread-safe.
  */
-public final class FakeMailServer implements AutoCloseable {
-
-  private static final System.Logger LOG = System.getLogger(FakeMailServer.class.getName());
+public sealed interface FakeMailServer extends AutoCloseable permits DefaultFakeMailServer {
 
   /** A point at which the server replies. */
-  public enum Step {
+  enum Step {
     /** The client has connected. */
     GREETING,
     /** The client has sent its credentials. */
@@ -48,40 +27,21 @@ public final class FakeMailServer implements AutoCloseable {
     END_OF_DATA
   }
 
-  private final ServerSocket listener;
-  private final Session session = Session.getInstance(new Properties());
-  private final List<MimeMessage> messages = new ArrayList<>();
-  private final Map<Step, Deque<Supplier<String>>> planned = new EnumMap<>(Step.class);
-
-  private FakeMailServer(ServerSocket listener) {
-    this.listener = listener;
-  }
-
   /**
    * Starts a server on a free port of {@code localhost}.
    *
    * @return the running server
    * @throws UncheckedIOException if no port can be opened
    */
-  public static FakeMailServer start() {
-    try {
-      var server = new FakeMailServer(new ServerSocket(0, 0, InetAddress.getLoopbackAddress()));
-      inBackground(server::accept);
-      return server;
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+  static FakeMailServer start() {
+    return DefaultFakeMailServer.start();
   }
 
   /** {@return the port on {@code localhost}} */
-  public int port() {
-    return listener.getLocalPort();
-  }
+  int port();
 
   /** {@return the messages that the server has taken, oldest first} */
-  public synchronized List<MimeMessage> messages() {
-    return List.copyOf(messages);
-  }
+  List<MimeMessage> messages();
 
   /**
    * Plans one reply. Repeated calls for a step apply in order. At {@link Step#END_OF_DATA}, the
@@ -90,9 +50,7 @@ public final class FakeMailServer implements AutoCloseable {
    * @param step when to reply
    * @param reply the line to send, such as {@code 550 5.1.1 No such user}
    */
-  public void replyNext(Step step, String reply) {
-    replyNext(step, () -> reply);
-  }
+  void replyNext(Step step, String reply);
 
   /**
    * Like {@link #replyNext(Step, String)}, with a reply that can take its time.
@@ -100,9 +58,7 @@ public final class FakeMailServer implements AutoCloseable {
    * @param step when to reply
    * @param reply called on the server's thread while the client waits
    */
-  public synchronized void replyNext(Step step, Supplier<String> reply) {
-    planned.computeIfAbsent(step, each -> new ArrayDeque<>()).add(reply);
-  }
+  void replyNext(Step step, Supplier<String> reply);
 
   /**
    * Closes the connection once instead of replying. At {@link Step#END_OF_DATA}, the server takes
@@ -110,99 +66,12 @@ public final class FakeMailServer implements AutoCloseable {
    *
    * @param step when to disconnect
    */
-  public void disconnectNext(Step step) {
-    replyNext(step, "");
-  }
+  void disconnectNext(Step step);
 
   /** Forgets all messages and planned replies. */
-  public synchronized void reset() {
-    messages.clear();
-    planned.clear();
-  }
+  void reset();
 
   /** Stops accepting connections. */
   @Override
-  public void close() {
-    try {
-      listener.close();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  private static void inBackground(Runnable task) {
-    Thread thread = new Thread(task, "fake-mail-server");
-    thread.setDaemon(true);
-    thread.start();
-  }
-
-  private void accept() {
-    try {
-      while (true) {
-        Socket socket = listener.accept();
-        inBackground(() -> converse(socket));
-      }
-    } catch (IOException e) {
-      LOG.log(System.Logger.Level.DEBUG, "The server has stopped", e);
-    }
-  }
-
-  private void converse(Socket socket) {
-    try (socket) {
-      var in = new BufferedReader(new InputStreamReader(socket.getInputStream(), ISO_8859_1));
-      String reply = replyTo(Step.GREETING, "220 localhost");
-      while (!reply.isEmpty()) {
-        socket.getOutputStream().write((reply + "\r\n").getBytes(ISO_8859_1));
-        if (reply.startsWith("221") || reply.startsWith("421")) {
-          return;
-        }
-        reply = reply.startsWith("354") ? receive(in) : answer(in.readLine());
-      }
-    } catch (IOException | MessagingException e) {
-      LOG.log(System.Logger.Level.DEBUG, "A conversation has failed", e);
-    }
-  }
-
-  private String answer(@Nullable String command) {
-    if (command == null) {
-      return "";
-    }
-    return switch (command.split(" ", 2)[0].toUpperCase(Locale.ROOT)) {
-      case "EHLO" -> "250-localhost\r\n250 AUTH PLAIN";
-      case "AUTH" -> replyTo(Step.LOGIN, "235 Welcome");
-      case "MAIL" -> replyTo(Step.SENDER, "250 OK");
-      case "RCPT" -> replyTo(Step.RECIPIENT, "250 OK");
-      case "DATA" -> replyTo(Step.DATA, "354 Go ahead");
-      case "HELO", "RSET", "NOOP" -> "250 OK";
-      case "QUIT" -> "221 Bye";
-      default -> "502 Not implemented";
-    };
-  }
-
-  private String receive(BufferedReader in) throws IOException, MessagingException {
-    StringBuilder text = new StringBuilder();
-    for (String line = in.readLine(); line != null; line = in.readLine()) {
-      if (line.equals(".")) {
-        String reply = replyTo(Step.END_OF_DATA, "250 Queued");
-        if (!reply.startsWith("4") && !reply.startsWith("5")) {
-          take(text.toString().getBytes(ISO_8859_1));
-        }
-        return reply;
-      }
-      text.append(line.startsWith(".") ? line.substring(1) : line).append("\r\n");
-    }
-    return "";
-  }
-
-  private synchronized void take(byte[] message) throws MessagingException {
-    messages.add(new MimeMessage(session, new ByteArrayInputStream(message)));
-  }
-
-  private String replyTo(Step step, String usual) {
-    Supplier<String> reply;
-    synchronized (this) {
-      reply = planned.computeIfAbsent(step, each -> new ArrayDeque<>()).poll();
-    }
-    return reply == null ? usual : reply.get();
-  }
+  void close();
 }
