@@ -34,6 +34,7 @@ final class DefaultProvider implements Provider {
 
   @Override
   public Provider limit(Limit limit) {
+    requireOneLimit("limit", this.limit, limit);
     return new DefaultProvider(
         name, limit, limitPerScope, failureThreshold, cooldown, accountPerScope);
   }
@@ -45,6 +46,7 @@ final class DefaultProvider implements Provider {
 
   @Override
   public Provider limitPerScope(Limit limitPerScope) {
+    requireOneLimit("limitPerScope", this.limitPerScope, limitPerScope);
     return new DefaultProvider(
         name, limit, limitPerScope, failureThreshold, cooldown, accountPerScope);
   }
@@ -85,6 +87,17 @@ final class DefaultProvider implements Provider {
   @Override
   public boolean hasAccountPerScope() {
     return accountPerScope;
+  }
+
+  private static void requireOneLimit(String name, Limit earlier, Limit limit) {
+    Objects.requireNonNull(limit, name);
+    if (!earlier.equals(Limit.none()) && !earlier.equals(limit)) {
+      throw Arguments.invalid(
+          name
+              + " is already "
+              + earlier
+              + ", which would be lost; give it only once, and combine limits with andRate()");
+    }
   }
 
   private List<Object> settings() {

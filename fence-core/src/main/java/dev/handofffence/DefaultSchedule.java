@@ -1,5 +1,7 @@
 package dev.handofffence;
 
+import static dev.handofffence.internal.validation.Arguments.once;
+
 import dev.handofffence.internal.schedule.Recurrence;
 import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.validation.Arguments;
@@ -81,7 +83,8 @@ final class DefaultSchedule implements Schedule {
   @Override
   public Schedule renamedFrom(String name) {
     Identifiers.check("name", Arguments.length("name", name, 1, MAX_NAME_LENGTH));
-    return new DefaultSchedule(template, recurrence, catchUp, overlap, name);
+    return new DefaultSchedule(
+        template, recurrence, catchUp, overlap, once("renamedFrom", formerName(), name));
   }
 
   @Override

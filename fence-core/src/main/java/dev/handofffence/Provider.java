@@ -40,6 +40,7 @@ public sealed interface Provider permits DefaultProvider {
    *
    * @param limit the limit
    * @return a copy with this setting
+   * @throws FenceException DUR100 if another limit was given; see {@link Limit#andRate}
    */
   Provider limit(Limit limit);
 
@@ -51,6 +52,7 @@ public sealed interface Provider permits DefaultProvider {
    *
    * @param limitPerScope the limit
    * @return a copy with this setting
+   * @throws FenceException DUR100 if another limit per scope was given
    */
   Provider limitPerScope(Limit limitPerScope);
 

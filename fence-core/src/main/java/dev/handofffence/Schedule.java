@@ -149,7 +149,7 @@ public sealed interface Schedule permits DefaultSchedule {
    *
    * @param name the name under which the schedule was created
    * @return a copy with this setting
-   * @throws FenceException DUR100 if the name is invalid
+   * @throws FenceException DUR100 if the name is invalid; also if another former name was given
    */
   Schedule renamedFrom(String name);
 

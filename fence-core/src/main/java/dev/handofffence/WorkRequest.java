@@ -2,6 +2,7 @@ package dev.handofffence;
 
 import static dev.handofffence.internal.validation.Arguments.between;
 import static dev.handofffence.internal.validation.Arguments.invalid;
+import static dev.handofffence.internal.validation.Arguments.once;
 
 import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.validation.Arguments;
@@ -83,8 +84,8 @@ public final class WorkRequest<P, R> {
   }
 
   /**
-   * Delays the first attempt, measured from the enqueue time by the database clock. Replaces {@link
-   * #runAt(Instant)}. Default: no delay.
+   * Delays the first attempt, measured from the enqueue time by the database clock. Cannot be
+   * combined (DUR100) with {@link #runAt(Instant)}. Default: no delay.
    *
    * @param delay at most 366,000 days; a negative value means no delay
    * @return a copy with this setting
@@ -94,6 +95,9 @@ public final class WorkRequest<P, R> {
   public WorkRequest<P, R> delay(Duration delay) {
     Duration value = Objects.requireNonNull(delay, "delay").isNegative() ? Duration.ZERO : delay;
     between("delay", value, Duration.ZERO, MAX_DELAY);
+    if (runAt().isPresent()) {
+      throw twoStartTimes();
+    }
     return with(
         new Options(
             value,
@@ -106,8 +110,8 @@ public final class WorkRequest<P, R> {
   }
 
   /**
-   * Sets the earliest time of the first attempt, by the database clock. Replaces {@link
-   * #delay(Duration)}. Default: the enqueue time.
+   * Sets the earliest time of the first attempt, by the database clock. Cannot be combined (DUR100)
+   * with {@link #delay(Duration)}. Default: the enqueue time.
    *
    * @param runAt an instant before the year 10000, truncated to microseconds; a past instant makes
    *     the job due immediately
@@ -117,6 +121,9 @@ public final class WorkRequest<P, R> {
    */
   public WorkRequest<P, R> runAt(Instant runAt) {
     Optional<Instant> start = Optional.of(Arguments.startTime("runAt", runAt));
+    if (!delay().isZero()) {
+      throw twoStartTimes();
+    }
     return with(
         new Options(
             Duration.ZERO, start, deadline(), priority(), retryPolicy(), headers(), orderingKey()));
@@ -221,10 +228,12 @@ public final class WorkRequest<P, R> {
    *
    * @param orderingKey 1 to 200 printable characters
    * @return a copy with this setting
-   * @throws FenceException DUR100 if the key is invalid
+   * @throws FenceException DUR100 if the key is invalid; also if the request already has another
+   *     ordering key
    */
   public WorkRequest<P, R> orderingKey(String orderingKey) {
     Optional<String> value = Optional.of(Identifiers.key("orderingKey", orderingKey));
+    once("orderingKey", orderingKey(), orderingKey);
     return with(
         new Options(delay(), runAt(), deadline(), priority(), retryPolicy(), headers(), value));
   }
@@ -245,18 +254,19 @@ public final class WorkRequest<P, R> {
   }
 
   /**
-   * Adds or replaces a label by which operators can find the job, such as its customer. A request
-   * can have up to 10. Labels are application data, like the {@linkplain #description(String)
-   * description}.
+   * Adds a label by which operators can find the job, such as its customer. A request can have up
+   * to 10. Labels are application data, like the {@linkplain #description(String) description}.
    *
    * @param name 1 to 200 characters from {@code A-Z a-z 0-9 . _ : -}
    * @param value 1 to 200 printable characters; searches compare it exactly, including case
    * @return a copy with this label
-   * @throws FenceException DUR100 if the name or value is invalid, or there are too many labels
+   * @throws FenceException DUR100 if the name or value is invalid, the label already has another
+   *     value, or there are too many labels
    */
   public WorkRequest<P, R> label(String name, String value) {
     Map<String, String> labels = new LinkedHashMap<>(labels());
     labels.put(Identifiers.check("label name", name), Arguments.labelValue(value));
+    once("label " + name, Optional.ofNullable(labels().get(name)), value);
     between("label count", labels.size(), 0, MAX_LABELS);
     return new WorkRequest<>(
         contract, key, payload, options, new Identity(description(), Map.copyOf(labels)));
@@ -341,5 +351,9 @@ public final class WorkRequest<P, R> {
               + " cannot be combined with RetryPolicy.schedule(), which sets all due times");
     }
     return new WorkRequest<>(contract, key, payload, changed, identity);
+  }
+
+  private static FenceException twoStartTimes() {
+    return invalid("runAt and delay cannot be combined; add the delay to the time given to runAt");
   }
 }

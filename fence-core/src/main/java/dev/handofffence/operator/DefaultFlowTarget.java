@@ -1,5 +1,7 @@
 package dev.handofffence.operator;
 
+import static dev.handofffence.internal.validation.Arguments.once;
+
 import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.validation.Arguments;
 import java.util.Objects;
@@ -29,7 +31,7 @@ final class DefaultFlowTarget implements FlowTarget {
 
   @Override
   public FlowTarget inScope(String name) {
-    return new DefaultFlowTarget(provider, contract, Optional.of(name));
+    return new DefaultFlowTarget(provider, contract, Optional.of(once("scope", scope, name)));
   }
 
   @Override

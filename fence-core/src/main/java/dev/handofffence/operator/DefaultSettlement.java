@@ -1,5 +1,7 @@
 package dev.handofffence.operator;
 
+import static dev.handofffence.internal.validation.Arguments.once;
+
 import dev.handofffence.internal.validation.Arguments;
 import java.time.Instant;
 import java.util.Objects;
@@ -30,7 +32,7 @@ final class DefaultSettlement implements Settlement {
 
   @Override
   public Settlement inScope(String name) {
-    return new DefaultSettlement(contracts, from, to, Optional.of(name));
+    return new DefaultSettlement(contracts, from, to, Optional.of(once("scope", scope, name)));
   }
 
   @Override

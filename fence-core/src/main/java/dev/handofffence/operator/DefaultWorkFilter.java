@@ -1,5 +1,7 @@
 package dev.handofffence.operator;
 
+import static dev.handofffence.internal.validation.Arguments.once;
+
 import dev.handofffence.Effect;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.store.Identifiers;
@@ -36,89 +38,83 @@ final class DefaultWorkFilter implements WorkFilter {
   @Override
   public WorkFilter key(String key) {
     Identifiers.key(key);
-    return with(copy -> copy.key = key);
+    return with(copy -> copy.key = once("key", key(), key));
   }
 
   @Override
   public DefaultWorkFilter state(WorkState state) {
-    Objects.requireNonNull(state, "state");
-    return with(
-        copy -> {
-          copy.state = state;
-          copy.status = null;
-        });
+    return with(copy -> copy.state = once("state", state(), state));
   }
 
   @Override
   public WorkFilter workId(UUID workId) {
-    Objects.requireNonNull(workId, "workId");
-    return with(copy -> copy.workId = workId);
+    return with(copy -> copy.workId = once("workId", workId(), workId));
   }
 
   @Override
   public WorkFilter status(WorkStatus status) {
     return state(Objects.requireNonNull(status, "status").state())
-        .with(copy -> copy.status = status);
+        .with(copy -> copy.status = once("status", status(), status));
   }
 
   @Override
   public WorkFilter keyPrefix(String prefix) {
     Identifiers.key(prefix);
-    return with(copy -> copy.keyPrefix = prefix);
+    return with(copy -> copy.keyPrefix = once("keyPrefix", keyPrefix(), prefix));
   }
 
   @Override
   public WorkFilter label(String name, String value) {
     Map<String, String> labels = new LinkedHashMap<>(labels());
     labels.put(Identifiers.check("label name", name), Arguments.labelValue(value));
+    once("label " + name, Optional.ofNullable(labels().get(name)), value);
     return with(copy -> copy.labels = Collections.unmodifiableMap(labels));
   }
 
   @Override
   public WorkFilter labelValue(String value) {
     Arguments.labelValue(value);
-    return with(copy -> copy.labelValue = value);
+    return with(copy -> copy.labelValue = once("labelValue", labelValue(), value));
   }
 
   @Override
   public WorkFilter reference(String reference) {
     Arguments.reference(reference);
-    return with(copy -> copy.reference = reference);
+    return with(copy -> copy.reference = once("reference", reference(), reference));
   }
 
   @Override
   public WorkFilter revision(long revision) {
-    return with(copy -> copy.revision = revision);
+    return with(copy -> copy.revision = once("revision", revision(), revision));
   }
 
   @Override
   public WorkFilter scope(String scope) {
     Identifiers.check("scope", scope);
-    return with(copy -> copy.scope = scope);
+    return with(copy -> copy.scope = once("scope", scope(), scope));
   }
 
   @Override
   public WorkFilter contract(String contract) {
     Arguments.length("contract", contract, 1, 200);
-    return with(copy -> copy.contract = contract);
+    return with(copy -> copy.contract = once("contract", contract(), contract));
   }
 
   @Override
   public WorkFilter code(String code) {
     Arguments.length("code", code, 1, 200);
-    return with(copy -> copy.code = code);
+    return with(copy -> copy.code = once("code", code(), code));
   }
 
   @Override
   public WorkFilter effect(Effect effect) {
-    Objects.requireNonNull(effect, "effect");
-    return with(copy -> copy.effect = effect);
+    return with(copy -> copy.effect = once("effect", effect(), effect));
   }
 
   @Override
   public WorkFilter changedSince(Instant time) {
     Instant since = Arguments.startTime("time", time);
-    return with(copy -> copy.since = since);
+    return with(copy -> copy.since = once("changedSince", changedSince(), since));
   }
 
   @Override

@@ -65,7 +65,8 @@ public sealed interface FlowTarget permits DefaultFlowTarget {
    *
    * @param name the scope name
    * @return the target
-   * @throws FenceException DUR100 if the name is invalid
+   * @throws FenceException DUR100 if the name is invalid; also if the target already has another
+   *     scope
    */
   FlowTarget inScope(String name);
 

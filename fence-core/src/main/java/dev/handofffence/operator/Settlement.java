@@ -45,6 +45,7 @@ public sealed interface Settlement permits DefaultSettlement {
    *
    * @param name the scope
    * @return a copy with this scope
+   * @throws FenceException DUR100 if the settlement already has another scope
    */
   Settlement inScope(String name);
 

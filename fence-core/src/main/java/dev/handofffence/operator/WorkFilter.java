@@ -15,6 +15,9 @@ import java.util.UUID;
  * <pre>{@code
  * WorkFilter outage = WorkFilter.byState(WorkState.FAILED).code("provider_503");
  * }</pre>
+ *
+ * <p>A further condition can only narrow a filter. Giving a condition a second, different value
+ * throws {@link FenceException} DUR100. To select the jobs of two contracts, use two filters.
  */
 public sealed interface WorkFilter permits DefaultWorkFilter {
 
@@ -94,8 +97,8 @@ public sealed interface WorkFilter permits DefaultWorkFilter {
   WorkFilter workId(UUID workId);
 
   /**
-   * Matches jobs with a status. Each status implies a state, so this replaces any condition set by
-   * {@link #state}.
+   * Matches jobs with a status. Each status implies a state, which must agree with {@link
+   * #state(WorkState)} if that is given too.
    *
    * @param status the status
    * @return a copy with this condition
@@ -114,8 +117,8 @@ public sealed interface WorkFilter permits DefaultWorkFilter {
 
   /**
    * Matches jobs with a {@linkplain dev.handofffence.WorkRequest#label label}. Call this method
-   * again to require another label. Labels are application data, so offer this search only to users
-   * who may read payloads.
+   * again to require a label with another name. Labels are application data, so offer this search
+   * only to users who may read payloads.
    *
    * @param name the name of the label, such as {@code customer}
    * @param value the exact value

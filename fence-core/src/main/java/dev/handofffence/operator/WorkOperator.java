@@ -302,7 +302,7 @@ public interface WorkOperator {
    * Creates an operator that reports the progress of commands that change jobs.
    *
    * @param listener receives the running total after each batch, on the calling thread
-   * @return a copy with this listener
+   * @return a copy that calls this listener after any earlier ones
    */
   WorkOperator onProgress(Consumer<CommandResult> listener);
 

@@ -1,11 +1,14 @@
 package dev.handofffence.store;
 
+import static dev.handofffence.internal.validation.Arguments.once;
+
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.validation.Arguments;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -53,12 +56,19 @@ final class DefaultRetentionPolicy implements RetentionPolicy {
 
   @Override
   public RetentionPolicy onlyStates(Set<WorkState> states) {
-    return new DefaultRetentionPolicy(work, keys, states, contracts);
+    RetentionPolicy narrowed = new DefaultRetentionPolicy(work, keys, states, contracts);
+    if (!this.states.containsAll(states)) {
+      throw Arguments.invalid(
+          "onlyStates can only narrow the states %s, but was given %s; list all states in one call"
+              .formatted(this.states, states));
+    }
+    return narrowed;
   }
 
   @Override
   public RetentionPolicy forContract(String contract, RetentionPolicy policy) {
     Map<String, RetentionPolicy> all = new HashMap<>(contracts);
+    once("the policy of contract " + contract, Optional.ofNullable(all.get(contract)), policy);
     all.put(contract, policy);
     return new DefaultRetentionPolicy(work, keys, states, all);
   }

@@ -48,7 +48,8 @@ public sealed interface RetentionPolicy permits DefaultRetentionPolicy {
    * {@return a copy of this policy that removes only jobs in the given states}
    *
    * @param states one or more of SUCCEEDED, FAILED and CANCELED
-   * @throws FenceException DUR100 if the set is empty or contains another state
+   * @throws FenceException DUR100 if the set is empty or contains another state; also if an earlier
+   *     call has excluded one of the states
    */
   RetentionPolicy onlyStates(Set<WorkState> states);
 
@@ -60,7 +61,8 @@ public sealed interface RetentionPolicy permits DefaultRetentionPolicy {
    *     keeps the jobs of contracts without their own policy at least as long as this policy would
    * @param policy the policy for all versions of that contract
    * @return a copy of this policy
-   * @throws FenceException DUR100 if the name is invalid, or the policy has contracts of its own
+   * @throws FenceException DUR100 if the name is invalid, or the policy has contracts of its own;
+   *     also if the contract already has another policy
    */
   RetentionPolicy forContract(String contract, RetentionPolicy policy);
 

@@ -94,6 +94,19 @@ class ReadersAgreeTest {
     assertEveryReaderSays(NO);
   }
 
+  @Test
+  void detailsOfAnOldSnapshot_showTheCurrentJob() {
+    shop.enqueue(ORDER);
+    WorkView before = shop.view(ORDER);
+    shop.run();
+
+    WorkView after = shop.store.operator().details(before).work();
+
+    assertThat(before.effect()).isEqualTo(NO);
+    assertThat(after.effect()).isEqualTo(Effect.YES);
+    assertThat(after).isEqualTo(shop.view(ORDER));
+  }
+
   private void failOver() {
     shop.disconnectStandby();
     shop.failOver();

@@ -209,7 +209,7 @@ class CircuitBreakerTest {
 
   @Test
   void successThatBeganBeforeTheOutage_doesNotCloseTheCircuit() {
-    var contract = contract().provider(provider("late").limit(Limit.none()));
+    var contract = contract().provider(Provider.named("late").circuitBreaker(2, COOLDOWN));
     flow.enqueue(contract, 4, "a");
     flow.worker(
             contract,

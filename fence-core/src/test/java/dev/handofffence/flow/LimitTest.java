@@ -247,9 +247,11 @@ class LimitTest {
             .circuitBreaker(3, TIMEOUT)
             .accountPerScope();
     Provider expected =
-        declared
+        withoutSettings
             .limit(Limit.concurrency(2).andRate(100, DAY))
-            .limitPerScope(Limit.concurrency(5).andRate(7, TIMEOUT));
+            .limitPerScope(Limit.concurrency(5).andRate(7, TIMEOUT))
+            .circuitBreaker(3, TIMEOUT)
+            .accountPerScope();
     var contract = contract();
     String stored = "SELECT string_agg(p::text, ' ' ORDER BY p::text) FROM durable.provider p";
 

@@ -65,10 +65,7 @@ class BusinessIdentityTest {
     String text = "19,99 € \"{a,b}\" \\ 😀";
     queue.enqueueAndCommit(charge("order").description(text).label("note", text));
 
-    assertThat(
-            queue
-                .enqueueAndCommit(charge("order").label("customer", "bob").label("more", "x"))
-                .isDuplicate())
+    assertThat(queue.enqueueAndCommit(charge("order", "bob").label("more", "x")).isDuplicate())
         .isTrue();
 
     WorkContent content = operator.content(operator.list(OF_ALICE, 1).get(0)).orElseThrow();
@@ -80,7 +77,7 @@ class BusinessIdentityTest {
   @Test
   void labelConditions_allApply_andFindEachJobOnce() {
     queue.enqueueAndCommit(charge("own").label("payer", ALICE));
-    queue.enqueueAndCommit(charge("gift").label("customer", "bob").label("payer", ALICE));
+    queue.enqueueAndCommit(charge("gift", "bob").label("payer", ALICE));
     queue.scope("other").enqueueAndCommit(charge("abroad"));
 
     assertThat(keys(OF_ALICE)).containsExactly("abroad", "own");
@@ -110,7 +107,7 @@ class BusinessIdentityTest {
   void bulkCommand_changesOnlyUnfinishedJobsWithTheLabel() {
     run("paid", WorkExit.succeeded("ok"));
     queue.enqueueAndCommit(charge("waiting"));
-    queue.enqueueAndCommit(charge("of-bob").label("customer", "bob"));
+    queue.enqueueAndCommit(charge("of-bob", "bob"));
 
     assertThat(operator.cancel(OF_ALICE, AuditInfo.reason("account closed")).changed()).isOne();
 
@@ -176,7 +173,11 @@ class BusinessIdentityTest {
   }
 
   private static WorkRequest<String, String> charge(String key) {
-    return CHARGE.request(key, "10 EUR").description(key).label("customer", ALICE);
+    return charge(key, ALICE);
+  }
+
+  private static WorkRequest<String, String> charge(String key, String customer) {
+    return CHARGE.request(key, "10 EUR").description(key).label("customer", customer);
   }
 
   private void run(String key, WorkExit<String> exit) {

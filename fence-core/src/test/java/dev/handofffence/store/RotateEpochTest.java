@@ -22,7 +22,9 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.jooq.SQLDialect;
 import org.jooq.exception.DataAccessException;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.postgresql.PGConnection;
@@ -49,6 +51,23 @@ class RotateEpochTest {
             database.queryValue(
                 "SELECT concat_ws(' ', previous_epoch, epoch, actor, reason) FROM durable.epoch WHERE epoch_no = 2"))
         .isEqualTo(active + " " + next + " deployer restored");
+  }
+
+  @Test
+  void rotationWithoutAnActor_recordsTheRole() {
+    store.rotateEpoch(AuditInfo.reason("restored"));
+
+    assertThat(database.queryValue("SELECT actor FROM durable.epoch WHERE epoch_no = 2"))
+        .isEqualTo(
+            DSL.using(database.owner(), SQLDialect.POSTGRES)
+                .fetchValue("SELECT session_user::text"));
+  }
+
+  @Test
+  void rotationWithACommandId_isRefusedBecauseItIsNotIdempotent() {
+    assertThatThrownBy(() -> store.rotateEpoch(AuditInfo.reason("restored").commandId("INC-42")))
+        .hasMessageContainingAll("DUR100", "command ID");
+    assertThat(store.epoch()).contains(active);
   }
 
   @Test

@@ -105,7 +105,11 @@ public final class StoreOperator implements WorkOperator {
 
   @Override
   public WorkOperator onProgress(Consumer<CommandResult> listener) {
-    return new StoreOperator(context.dataSource(), context.dryRun(), listener, context.keys());
+    return new StoreOperator(
+        context.dataSource(),
+        context.dryRun(),
+        context.listener().andThen(listener),
+        context.keys());
   }
 
   @Override

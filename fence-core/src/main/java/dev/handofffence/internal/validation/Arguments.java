@@ -9,6 +9,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -27,6 +28,18 @@ public final class Arguments {
       Set.of(Throwable.class, Exception.class, RuntimeException.class, IOException.class);
 
   private Arguments() {}
+
+  /**
+   * Refuses a value that would displace another one given earlier in a chain. The message omits
+   * both values, which may be application data.
+   */
+  public static <T> T once(String name, Optional<? extends T> earlier, T value) {
+    Objects.requireNonNull(value, name);
+    if (earlier.isPresent() && !earlier.get().equals(value)) {
+      throw invalid(name + " already has another value, which would be lost; give it only once");
+    }
+    return value;
+  }
 
   /** Checks a start time and truncates it to microseconds. Times before 1970 become 1970. */
   public static Instant startTime(String name, Instant value) {

@@ -55,13 +55,16 @@ final class Registrations {
 
   private static Provider merge(Provider declared, Provider changes) {
     Provider merged =
-        declared
+        Provider.named(declared.name())
             .limit(merge(declared.limit(), changes.limit()))
             .limitPerScope(merge(declared.limitPerScope(), changes.limitPerScope()));
-    if (changes.failureThreshold() > 0) {
-      merged = merged.circuitBreaker(changes.failureThreshold(), changes.cooldown());
+    Provider breaker = changes.failureThreshold() > 0 ? changes : declared;
+    if (breaker.failureThreshold() > 0) {
+      merged = merged.circuitBreaker(breaker.failureThreshold(), breaker.cooldown());
     }
-    return changes.hasAccountPerScope() ? merged.accountPerScope() : merged;
+    return declared.hasAccountPerScope() || changes.hasAccountPerScope()
+        ? merged.accountPerScope()
+        : merged;
   }
 
   private static Limit merge(Limit declared, Limit changes) {

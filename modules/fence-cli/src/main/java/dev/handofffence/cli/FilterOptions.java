@@ -135,7 +135,7 @@ final class FilterOptions {
     return filter.key(key);
   }
 
-  /** Refuses a label that would replace an earlier one, because that would select more jobs. */
+  /** Checks for a repeated name before the filter does, so that the error names the option. */
   private static WorkFilter withLabel(WorkFilter filter, String text) {
     Matcher label = NAMED_LABEL.matcher(text);
     if (label.matches()

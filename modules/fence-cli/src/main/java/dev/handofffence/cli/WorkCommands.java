@@ -303,13 +303,22 @@ final class WorkCommands {
     @Override
     void printNotes(WorkOperator operator, WorkFilter filter) {
       if (filter.namesJobs()) { // the preview of a bulk command shows each status
-        for (WorkView job : operator.list(filter.status(WorkStatus.BLOCKED), MAX_ROWS)) {
+        for (WorkView job : operator.list(blocked(filter), MAX_ROWS)) {
           err()
               .printf(
                   "%s still waits for an earlier job with its ordering key. See fence work show.%n",
                   Rows.escape(job.key()));
         }
       }
+    }
+
+    /** Selects the named jobs if they are blocked now, whatever their status was before. */
+    private static WorkFilter blocked(WorkFilter named) {
+      WorkFilter jobs = WorkFilter.all().status(WorkStatus.BLOCKED);
+      jobs = named.key().map(jobs::key).orElse(jobs);
+      jobs = named.workId().map(jobs::workId).orElse(jobs);
+      jobs = named.scope().map(jobs::scope).orElse(jobs);
+      return named.contract().map(jobs::contract).orElse(jobs);
     }
   }
 

@@ -57,8 +57,8 @@ record ProviderSettings(
   }
 
   /**
-   * Finds the named provider in the executors' contracts, and returns a copy of that provider with
-   * the configured limits.
+   * Finds the named provider in the executors' contracts, and returns the limits for the worker to
+   * merge into it.
    */
   Provider applyTo(String name, Collection<WorkExecutor<?, ?>> executors) {
     try {
@@ -68,7 +68,7 @@ record ProviderSettings(
               .filter(provider -> provider.name().equals(name))
               .findAny()
               .orElseGet(() -> Provider.named(name));
-      return declared
+      return Provider.named(name)
           .limit(limit.applyTo(declared.limit()))
           .limitPerScope(limitPerScope.applyTo(declared.limitPerScope()));
     } catch (FenceException e) {
