@@ -19,12 +19,12 @@ record AdapterHandoff<R>(Handoff<Void, R> handoff) implements Handoff<Void, R> {
   }
 
   @Override
-  public Handoff<Void, R> withReference(Function<? super R, String> reference) {
-    return new AdapterHandoff<>(handoff.withReference(reference));
+  public Handoff<Void, R> reference(Function<? super R, String> reference) {
+    return new AdapterHandoff<>(handoff.reference(reference));
   }
 
   @Override
-  public WorkExit<R> thenSubmit(SendWith<Void, WorkExit<R>> submit) {
-    return handoff.thenSubmit(submit);
+  public WorkExit<R> thenSend(SendWith<Void, R> send) {
+    return handoff.thenSend(send);
   }
 }

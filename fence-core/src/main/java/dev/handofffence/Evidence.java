@@ -27,8 +27,8 @@ public sealed interface Evidence<R> permits DefaultEvidence {
    *
    * <p>The library concludes that there was no effect only if the lookup began after no earlier
    * request could still arrive (protocol section 7): each sender has reported back or is gone, and
-   * the contract's {@link WorkContract#notFoundDelay()} has passed since. Until then, it calls the
-   * reconciler again. This evidence never closes an operation that the provider has accepted.
+   * the reconciler's {@link LookupDelay} has passed since. Until then, it calls the reconciler
+   * again. This evidence never closes an operation that the provider has accepted.
    *
    * @param <R> the result type
    * @return the evidence

@@ -7,12 +7,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A handoff that has not run yet, created by {@link WorkContext#handOff}. Nothing runs until {@code
- * thenSend} or {@code thenSubmit} is called (protocol section 6).
+ * thenSend} is called (protocol section 6).
  *
  * <pre>{@code
  * return work.handOff(tx -> orders.markCharging(tx, work.key()))
  *     .ifThrown(CardDeclined.class, e -> WorkExit.rejected("declined"))
- *     .thenSend(key -> payments.charge(key, work.payload()));
+ *     .thenSend(key -> WorkExit.succeeded(payments.charge(key, work.payload())));
  * }</pre>
  *
  * @param <T> the type of the value that a {@link WorkContext#handOffWith} callback passes to the
@@ -60,7 +60,7 @@ public interface Handoff<T, R> {
    * @param reference returns 1 to 255 characters; not called for a null result
    * @return a handoff with this setting
    */
-  Handoff<T, R> withReference(Function<? super R, String> reference);
+  Handoff<T, R> reference(Function<? super R, String> reference);
 
   /**
    * Runs and commits the handoff, then calls the provider once on the current thread, without
@@ -69,7 +69,7 @@ public interface Handoff<T, R> {
    * WorkContract#sendTimeLimit() time limit} has passed. A transport can repeat these two checks
    * with {@link SendCheck}.
    *
-   * @param send the provider call
+   * @param send calls the provider, and maps its response to an exit
    * @return the exit to return from {@link WorkExecutor#execute}; the cause of a failure is logged
    * @throws FenceException DUR125 if this attempt has already called the provider, or if an
    *     application transaction is open
@@ -83,38 +83,12 @@ public interface Handoff<T, R> {
    * Runs the handoff as {@link #thenSend(Send)} does, and passes the value returned by the {@link
    * WorkContext#handOffWith} callback to the provider call.
    *
-   * @param send the provider call
+   * @param send calls the provider, and maps its response to an exit
    * @return the exit to return from {@link WorkExecutor#execute}; the cause of a failure is logged
    * @throws FenceException DUR125 if this attempt has already called the provider, or if an
    *     application transaction is open
    */
-  default WorkExit<R> thenSend(SendWith<T, R> send) {
-    Objects.requireNonNull(send, "send");
-    return thenSubmit((key, value) -> WorkExit.succeeded(send.send(key, value)));
-  }
-
-  /**
-   * Like {@link #thenSend(Send)}, but the {@code submit} function maps the provider's response to
-   * an exit, such as {@link WorkExit#pending} or {@link WorkExit#rejected}.
-   *
-   * @param submit the provider call; a null exit is an ambiguous outcome
-   * @return the exit to return from {@link WorkExecutor#execute}
-   * @throws FenceException DUR125 as described for {@link #thenSend(Send)}
-   */
-  default WorkExit<R> thenSubmit(Send<WorkExit<R>> submit) {
-    Objects.requireNonNull(submit, "submit");
-    return thenSubmit((key, value) -> submit.send(key));
-  }
-
-  /**
-   * Like {@link #thenSend(SendWith)}, but the {@code submit} function maps the provider's response
-   * to an exit.
-   *
-   * @param submit the provider call; a null exit is an ambiguous outcome
-   * @return the exit to return from {@link WorkExecutor#execute}
-   * @throws FenceException DUR125 as described for {@link #thenSend(Send)}
-   */
-  WorkExit<R> thenSubmit(SendWith<T, WorkExit<R>> submit);
+  WorkExit<R> thenSend(SendWith<T, R> send);
 
   /**
    * The provider call that causes the irreversible effect.
@@ -128,11 +102,11 @@ public interface Handoff<T, R> {
      * Calls the provider.
      *
      * @param providerKey the idempotency key to send to the provider
-     * @return the result, or null if there is none
+     * @return the exit that the provider's response proves; null is an ambiguous outcome
      * @throws Exception if the call fails; the outcome is ambiguous unless mapped by {@link
      *     Handoff#ifThrown}
      */
-    @Nullable R send(UUID providerKey) throws Exception;
+    @Nullable WorkExit<R> send(UUID providerKey) throws Exception;
   }
 
   /**
@@ -149,10 +123,10 @@ public interface Handoff<T, R> {
      *
      * @param providerKey the idempotency key to send to the provider
      * @param value the value returned by the handoff callback
-     * @return the result, or null if there is none
+     * @return the exit that the provider's response proves; null is an ambiguous outcome
      * @throws Exception if the call fails; the outcome is ambiguous unless mapped by {@link
      *     Handoff#ifThrown}
      */
-    @Nullable R send(UUID providerKey, T value) throws Exception;
+    @Nullable WorkExit<R> send(UUID providerKey, T value) throws Exception;
   }
 }

@@ -236,7 +236,7 @@ public enum Problem {
       "DUR141",
       "The executor's exit contradicts the provider call.",
       "It denies an effect that the call may have had, or reports an outcome that did not come from the call.",
-      "Return the exit of thenSend() unchanged. Use thenSubmit() or ifThrown() to map responses."),
+      "Return the exit of thenSend() unchanged. Map responses inside it, or with ifThrown()."),
   /** DUR142: The provider accepted the request but has not reported its outcome. */
   OUTCOME_PENDING(
       "DUR142",

@@ -31,7 +31,7 @@ public interface ProviderAdapter<P, R> {
    * @param contract the job's contract
    * @param work the job and its attempt context
    * @param handoff has not run yet; it already has the application's authorization and mappings
-   * @return the exit from {@link Handoff#thenSend} or {@link Handoff#thenSubmit}
+   * @return the exit from {@link Handoff#thenSend}
    * @throws Exception as for {@link WorkExecutor#execute}
    */
   WorkExit<R> execute(WorkContract<P, R> contract, WorkContext<P, R> work, Handoff<Void, R> handoff)
@@ -39,7 +39,7 @@ public interface ProviderAdapter<P, R> {
 
   /**
    * Returns the account that the jobs of a scope use, as described for {@link
-   * WorkExecutor#account}.
+   * WorkDefinition#account}.
    *
    * @param scope the scope of the job
    * @return the account's ID, or empty if the provider has no accounts
@@ -48,4 +48,9 @@ public interface ProviderAdapter<P, R> {
 
   /** {@return the reconciler for this adapter's calls, if there is one} */
   Optional<WorkReconciler<P, R>> reconciler();
+
+  /**
+   * {@return how long the provider can take to show an operation; unbounded if it has no lookup}
+   */
+  LookupDelay lookupDelay();
 }

@@ -1,5 +1,6 @@
 package dev.handofffence;
 
+
 /**
  * Declares whether a provider call is safe to repeat, which determines how ambiguous outcomes are
  * handled (protocol section 5).
@@ -10,7 +11,7 @@ public enum ProviderSafety {
   /**
    * The provider deduplicates calls by {@link Work#providerKey}. Ambiguous outcomes are retried
    * with the same key, within the {@linkplain WorkContract#idempotencyWindow(java.time.Duration)
-   * idempotency window}.
+   * idempotency window}, which the contract must declare.
    */
   PROVIDER_KEYED,
   /**

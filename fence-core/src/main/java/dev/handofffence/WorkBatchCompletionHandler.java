@@ -1,15 +1,13 @@
 package dev.handofffence;
 
 import java.util.List;
-import java.util.Optional;
 import org.jooq.DSLContext;
 
 /**
  * A completion callback that handles several finished jobs in one call and one transaction, which
  * costs the database less than a {@link WorkCompletionHandler}. Pass it to {@link
- * WorkDefinition#onCompletionBatch}, or implement it on the executor. A contract has one kind of
- * callback or the other. Both get the same jobs, and the writes for each job commit exactly once
- * (protocol section 4).
+ * WorkDefinition#onCompletionBatch}. A contract has one kind of callback or the other. Both get the
+ * same jobs, and the writes for each job commit exactly once (protocol section 4).
  *
  * <p>A call gets the jobs of one scope whose callback is waiting, up to 64. The worker does not
  * wait for a batch to fill. Calls run concurrently, so lock rows in a consistent order.
@@ -31,25 +29,8 @@ import org.jooq.DSLContext;
  * @param <P> the payload type
  * @param <R> the result type
  */
+@FunctionalInterface
 public interface WorkBatchCompletionHandler<P, R> {
-
-  /**
-   * {@return the batch callback of an executor: that of a {@link WorkDefinition}, or else the
-   * executor itself if it implements this interface}
-   *
-   * @param <P> the payload type
-   * @param <R> the result type
-   * @param executor the executor
-   */
-  @SuppressWarnings("unchecked") // an executor has one contract
-  static <P, R> Optional<WorkBatchCompletionHandler<P, R>> of(WorkExecutor<P, R> executor) {
-    if (executor instanceof WorkDefinition<P, R> definition) {
-      return definition.batchCompletionHandler();
-    }
-    return executor instanceof WorkBatchCompletionHandler<?, ?>
-        ? Optional.of((WorkBatchCompletionHandler<P, R>) executor)
-        : Optional.empty();
-  }
 
   /**
    * Handles finished jobs. A job is passed again in the cases that {@link

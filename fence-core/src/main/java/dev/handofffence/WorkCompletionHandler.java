@@ -1,12 +1,11 @@
 package dev.handofffence;
 
-import java.util.Optional;
 import org.jooq.DSLContext;
 
 /**
  * A callback for jobs that have succeeded, failed or been canceled. Pass it to {@link
- * WorkDefinition#onCompletion}, or implement it on the executor. Once a worker with the callback
- * has started, every job of the contract gets its callback, wherever and whenever it was enqueued.
+ * WorkDefinition#onCompletion}. Once a worker with the callback has started, every job of the
+ * contract gets its callback, wherever and whenever it was enqueued.
  *
  * <p>The transaction that finishes a job also stores a completion event. In a second transaction, a
  * worker runs the callback and deletes the event, so the callback's writes commit exactly once. To
@@ -29,25 +28,8 @@ import org.jooq.DSLContext;
  * @param <P> the payload type
  * @param <R> the result type
  */
+@FunctionalInterface
 public interface WorkCompletionHandler<P, R> {
-
-  /**
-   * {@return the completion callback of an executor: that of a {@link WorkDefinition}, or else the
-   * executor itself if it implements this interface}
-   *
-   * @param <P> the payload type
-   * @param <R> the result type
-   * @param executor the executor
-   */
-  @SuppressWarnings("unchecked") // an executor has one contract
-  static <P, R> Optional<WorkCompletionHandler<P, R>> of(WorkExecutor<P, R> executor) {
-    if (executor instanceof WorkDefinition<P, R> definition) {
-      return definition.completionHandler();
-    }
-    return executor instanceof WorkCompletionHandler<?, ?>
-        ? Optional.of((WorkCompletionHandler<P, R>) executor)
-        : Optional.empty();
-  }
 
   /**
    * Handles a finished job. It is called again if later evidence changes the job's {@linkplain

@@ -21,7 +21,7 @@ public interface WorkContext<P, R> extends Work<P, R> {
    * confirmed. If an earlier stage fails, the provider is not called and the retry policy applies.
    *
    * @param callback checks authorization and records the handoff in your own tables
-   * @return the handoff, which does not run until {@code thenSend} or {@code thenSubmit} is called
+   * @return the handoff, which does not run until {@code thenSend} is called
    */
   Handoff<Void, R> handOff(Callback callback);
 
@@ -36,7 +36,7 @@ public interface WorkContext<P, R> extends Work<P, R> {
    * @param <T> the type of the value
    * @param callback checks authorization, records the handoff and returns the value; returns empty
    *     to deny the handoff
-   * @return the handoff, which does not run until {@code thenSend} or {@code thenSubmit} is called
+   * @return the handoff, which does not run until {@code thenSend} is called
    */
   <T> Handoff<T, R> handOffWith(Function<DSLContext, Optional<T>> callback);
 

@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
  * <pre>{@code
  * static final WorkContract<Charge, String> CHARGE =
  *     WorkContract.of("charge-card", Charge.class, String.class, ProviderSafety.PROVIDER_KEYED)
- *         .retryPolicy(RetryPolicy.maxAttempts(10));
+ *         .idempotencyWindow(Duration.ofHours(24));
  * }</pre>
  *
  * <p>The name is part of each job's identity and must remain stable, so do not derive it from a
@@ -51,12 +51,10 @@ public final class WorkContract<P, R> {
     int version = 1;
     Map<Integer, PayloadCodec<P>> upgrades = Map.of();
     RetryPolicy retry = RetryPolicy.during(DAY);
-    Duration window = DAY;
+    Optional<Duration> window = Optional.empty();
     Duration timeout = Duration.ofHours(1);
     Duration lease = Duration.ofSeconds(30);
     Duration sendTimeLimit = Duration.ofSeconds(10);
-    Duration notFoundDelay = Duration.ofMinutes(5);
-
     Optional<Provider> provider = Optional.empty();
     Optional<String> destination = Optional.empty();
 
@@ -69,8 +67,6 @@ public final class WorkContract<P, R> {
       copy.timeout = timeout;
       copy.lease = lease;
       copy.sendTimeLimit = sendTimeLimit;
-      copy.notFoundDelay = notFoundDelay;
-
       copy.provider = provider;
       copy.destination = destination;
       return copy;
@@ -142,9 +138,11 @@ public final class WorkContract<P, R> {
    *     200 printable characters, compared exactly
    * @param payload the job's input
    * @return a request with default options
-   * @throws FenceException DUR100 if the key is invalid
+   * @throws FenceException DUR100 if the key is invalid, or a required idempotency window is
+   *     missing
    */
   public WorkRequest<P, R> request(String key, P payload) {
+    requireComplete();
     return new WorkRequest<>(this, key, payload);
   }
 
@@ -181,7 +179,10 @@ public final class WorkContract<P, R> {
    * Declares how long the provider remembers an idempotency key (protocol section 5). The window
    * starts with the job's first ambiguous attempt. The job is retried only if the next attempt
    * could run for its full {@link #timeout(Duration) timeout} before the window ends. Otherwise the
-   * job is suspended until a reconciler or an operator resolves it. Default: 24 hours.
+   * job is suspended until a reconciler or an operator resolves it.
+   *
+   * <p>There is no default, so take the value from the provider's documentation. Without it, a
+   * {@code PROVIDER_KEYED} contract cannot be used in a request, a schedule or a definition.
    *
    * @param window longer than the timeout, and at most 3,660 days
    * @return a copy with this setting
@@ -194,7 +195,7 @@ public final class WorkContract<P, R> {
       throw invalid(
           "idempotencyWindow requires PROVIDER_KEYED, but the contract is " + providerSafety);
     }
-    return with(copy -> copy.window = window);
+    return with(copy -> copy.window = Optional.of(window));
   }
 
   /**
@@ -232,22 +233,6 @@ public final class WorkContract<P, R> {
   }
 
   /**
-   * Declares how long a request can take to become visible to the reconciler after its sender has
-   * given up (protocol section 7). {@link Evidence#notFound} proves nothing before then. Add the
-   * provider's longest processing time, the lag of its search and, unless the client resets its
-   * connections, two minutes of TCP retransmissions. The declaration of the reconciler's worker
-   * decides, so this also affects jobs that are already enqueued. Default: 5 minutes.
-   *
-   * @param delay 100 ms to 30 days
-   * @return a copy with this setting
-   * @throws FenceException DUR100 if the value is out of range
-   */
-  public WorkContract<P, R> notFoundDelay(Duration delay) {
-    between("notFoundDelay", delay, MIN_DURATION, Duration.ofDays(30));
-    return with(copy -> copy.notFoundDelay = delay);
-  }
-
-  /**
    * Assigns this contract to a provider. Unlike most settings, this also affects jobs that are
    * already enqueued. Default: a provider that has the contract's name and no limits.
    *
@@ -267,7 +252,7 @@ public final class WorkContract<P, R> {
 
   /**
    * Names the system to which this contract's requests go (protocol section 5). Each request
-   * records this name and the {@linkplain WorkExecutor#account account}. An idempotency key and a
+   * records this name and the {@linkplain WorkDefinition#account account}. An idempotency key and a
    * reconciler's negative answer cover only requests with the same destination, so an ambiguous job
    * is suspended instead of being sent to a new one. Default: the name of the {@linkplain
    * #provider(Provider) provider}, or of the contract if it has none.
@@ -372,11 +357,20 @@ public final class WorkContract<P, R> {
   /**
    * {@return how long the provider remembers an idempotency key; empty unless {@code
    * PROVIDER_KEYED}}
+   *
+   * @throws FenceException DUR100 if the window is required, but was not declared
    */
   public Optional<Duration> idempotencyWindow() {
-    return providerSafety == ProviderSafety.PROVIDER_KEYED
-        ? Optional.of(options.window)
-        : Optional.empty();
+    requireComplete();
+    return options.window;
+  }
+
+  void requireComplete() {
+    if (providerSafety == ProviderSafety.PROVIDER_KEYED && options.window.isEmpty()) {
+      throw invalid(
+          "contract %s is PROVIDER_KEYED, but does not say how long the provider remembers a key; add idempotencyWindow(..)"
+              .formatted(name));
+    }
   }
 
   /** {@return how long a lease lasts without renewal} */
@@ -387,11 +381,6 @@ public final class WorkContract<P, R> {
   /** {@return how long a handoff authorizes a send} */
   public Duration sendTimeLimit() {
     return options.sendTimeLimit;
-  }
-
-  /** {@return how long a request can take to become visible to the reconciler} */
-  public Duration notFoundDelay() {
-    return options.notFoundDelay;
   }
 
   /** {@return the payload codec of the current version} */
@@ -436,12 +425,12 @@ public final class WorkContract<P, R> {
   private WorkContract<P, R> with(Consumer<Options<P>> change) {
     Options<P> changed = options.copy();
     change.accept(changed);
-    if (idempotencyWindow().isPresent() && changed.window.compareTo(changed.timeout) <= 0) {
+    if (changed.window.isPresent() && changed.window.get().compareTo(changed.timeout) <= 0) {
       throw invalid(
           "timeout (%s) must be shorter than idempotencyWindow (%s); first call %s"
               .formatted(
                   format(changed.timeout),
-                  format(changed.window),
+                  format(changed.window.get()),
                   changed.window.equals(options.window)
                       ? "idempotencyWindow() with a longer duration"
                       : "timeout() with a shorter duration"));

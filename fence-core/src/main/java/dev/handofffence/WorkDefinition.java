@@ -5,7 +5,11 @@ import static java.util.Objects.requireNonNull;
 
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.internal.validation.TimeoutMappings;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jooq.DSLContext;
@@ -19,44 +23,75 @@ import org.jspecify.annotations.Nullable;
  * <pre>{@code
  * WorkDefinition.of(CHARGE)
  *     .authorize((tx, work) -> orders.mayCharge(tx, work.key()))
- *     .send(work -> bank.charge(work.providerKey(), work.payload()))
- *     .withReference(chargeId -> chargeId)
+ *     .send(work -> WorkExit.succeeded(bank.charge(work.providerKey(), work.payload())))
+ *     .reference(chargeId -> chargeId)
  *     .ifThrown(CardDeclined.class, e -> WorkExit.rejected("card_declined"))
  *     .onCompletion((tx, work) -> orders.record(tx, work.key(), work.effect()));
  * }</pre>
  *
  * <p>Every attempt runs a {@link Handoff} before the call (protocol section 6). A definition
  * without an authorization step or a call does not compile. A worker refuses to register a {@link
- * ProviderSafety#RECONCILE_BEFORE_RETRY} definition that has no reconciler (DUR100).
+ * ProviderSafety#RECONCILE_BEFORE_RETRY} definition that has a call but no reconciler (DUR100).
  *
  * <p>Code that enqueues jobs needs only the {@link WorkContract}. To pass data from the handoff to
- * the call, or to manage the transaction yourself, implement {@link WorkExecutor} instead.
+ * the call, or to manage the transaction yourself, pass a {@link WorkExecutor} to {@link
+ * AuthorizationStep#execute}.
  *
  * @param <P> the payload type
  * @param <R> the result type
  */
-public final class WorkDefinition<P, R> implements WorkExecutor<P, R> {
+public final class WorkDefinition<P, R> {
 
   private final WorkContract<P, R> contract;
-  private final Function<WorkContext<P, R>, Handoff<Void, R>> handoff;
-  private final ProviderAdapter<P, R> adapter;
-  private final @Nullable WorkReconciler<P, R> reconciler;
-  private final @Nullable WorkCompletionHandler<P, R> callback;
-  private final @Nullable WorkBatchCompletionHandler<P, R> batchCallback;
+  private final Body<P, R> body;
+  private final Options<P, R> options;
 
-  private WorkDefinition(
-      WorkContract<P, R> contract,
+  /** What an attempt runs. */
+  private sealed interface Body<P, R> {
+    WorkExecutor<P, R> executor();
+  }
+
+  /** An executor that runs its own handoff. */
+  private record Custom<P, R>(WorkExecutor<P, R> executor) implements Body<P, R> {}
+
+  /** A handoff that the definition configures, and the call that follows it. */
+  private record Managed<P, R>(
       Function<WorkContext<P, R>, Handoff<Void, R>> handoff,
-      ProviderAdapter<P, R> adapter,
-      @Nullable WorkReconciler<P, R> reconciler,
-      @Nullable WorkCompletionHandler<P, R> callback,
-      @Nullable WorkBatchCompletionHandler<P, R> batchCallback) {
+      Function<Handoff<Void, R>, WorkExecutor<P, R>> call)
+      implements Body<P, R> {
+    @Override
+    public WorkExecutor<P, R> executor() {
+      return work -> call.apply(handoff.apply(work)).execute(work);
+    }
+  }
+
+  /** The optional settings and their defaults. Only {@link #with} modifies them, on a new copy. */
+  private static final class Options<P, R> {
+    @Nullable ProviderAdapter<P, R> adapter;
+    Function<String, Optional<String>> account = scope -> Optional.empty();
+    @Nullable WorkReconciler<P, R> reconciler;
+    LookupDelay lookupDelay = LookupDelay.unbounded();
+    @Nullable WorkCompletionHandler<P, R> callback;
+    @Nullable WorkBatchCompletionHandler<P, R> batchCallback;
+    final List<UnaryOperator<WorkExecutor<P, R>>> decorators = new ArrayList<>();
+
+    Options<P, R> copy() {
+      Options<P, R> copy = new Options<>();
+      copy.adapter = adapter;
+      copy.account = account;
+      copy.reconciler = reconciler;
+      copy.lookupDelay = lookupDelay;
+      copy.callback = callback;
+      copy.batchCallback = batchCallback;
+      copy.decorators.addAll(decorators);
+      return copy;
+    }
+  }
+
+  private WorkDefinition(WorkContract<P, R> contract, Body<P, R> body, Options<P, R> options) {
     this.contract = contract;
-    this.handoff = handoff;
-    this.adapter = adapter;
-    this.reconciler = reconciler;
-    this.callback = callback;
-    this.batchCallback = batchCallback;
+    this.body = body;
+    this.options = options;
   }
 
   /**
@@ -66,9 +101,12 @@ public final class WorkDefinition<P, R> implements WorkExecutor<P, R> {
    * @param <R> the result type
    * @param contract the job type's name, classes and policies
    * @return the step that sets the authorization
+   * @throws FenceException DUR100 if a {@link ProviderSafety#PROVIDER_KEYED} contract has no
+   *     idempotency window
    */
   public static <P, R> AuthorizationStep<P, R> of(WorkContract<P, R> contract) {
-    return new AuthorizationStep<>(requireNonNull(contract, "contract"));
+    requireNonNull(contract, "contract").requireComplete();
+    return new AuthorizationStep<>(contract);
   }
 
   /**
@@ -77,10 +115,11 @@ public final class WorkDefinition<P, R> implements WorkExecutor<P, R> {
    *
    * @param exit the exit for a denied handoff
    * @return a copy with this setting
+   * @throws FenceException DUR100 if the definition has a custom executor
    */
   public WorkDefinition<P, R> ifDenied(WorkExit.NoEffect<R> exit) {
     requireNonNull(exit, "exit");
-    return with(next -> next.ifDenied(exit));
+    return withHandoff("ifDenied", next -> next.ifDenied(exit));
   }
 
   /**
@@ -96,45 +135,60 @@ public final class WorkDefinition<P, R> implements WorkExecutor<P, R> {
    * @param type the exception class to match, including subclasses
    * @param exit maps the exception to an exit
    * @return a copy with this mapping
-   * @throws FenceException DUR100 if the type is too general, as for {@link Handoff#ifThrown}, or
-   *     if the function maps the example to an exit without effect
+   * @throws FenceException DUR100 if the type is too general, as for {@link Handoff#ifThrown}, if
+   *     the function maps the example to an exit without effect, or if the definition has a custom
+   *     executor
    */
   public <X extends Exception> WorkDefinition<P, R> ifThrown(
       Class<X> type, Function<? super X, ? extends WorkExit<R>> exit) {
     Arguments.specificException(type);
     requireNonNull(exit, "exit");
     TimeoutMappings.check(type, exit);
-    return with(next -> next.ifThrown(type, exit));
+    return withHandoff("ifThrown", next -> next.ifThrown(type, exit));
   }
 
   /**
    * Takes the provider's ID of the operation from the result of a successful call, as {@link
-   * Handoff#withReference} does.
+   * Handoff#reference} does.
    *
    * @param reference returns 1 to 255 characters; not called for a null result
    * @return a copy with this setting
+   * @throws FenceException DUR100 if the definition has a custom executor
    */
-  public WorkDefinition<P, R> withReference(Function<? super R, String> reference) {
+  public WorkDefinition<P, R> reference(Function<? super R, String> reference) {
     requireNonNull(reference, "reference");
-    return with(next -> next.withReference(reference));
+    return withHandoff("reference", next -> next.reference(reference));
   }
 
   /**
    * Sets the reconciler, which asks the provider about an ambiguous outcome. Default: the adapter's
    * reconciler, if any.
    *
+   * @param delay how long the provider can take to show an operation to this reconciler
    * @param reconciler replaces an earlier reconciler
    * @return a copy with this setting
-   * @throws FenceException DUR100 if the contract is {@link ProviderSafety#MANUAL_RESOLUTION}
+   * @throws FenceException DUR100 if the contract is {@link ProviderSafety#MANUAL_RESOLUTION}, or
+   *     if the delay is shorter than the adapter's bound
    */
-  public WorkDefinition<P, R> reconcile(WorkReconciler<P, R> reconciler) {
+  public WorkDefinition<P, R> reconcile(LookupDelay delay, WorkReconciler<P, R> reconciler) {
+    requireNonNull(delay, "delay");
     requireNonNull(reconciler, "reconciler");
     if (contract.providerSafety() == ProviderSafety.MANUAL_RESOLUTION) {
       throw invalid(
           "contract %s is MANUAL_RESOLUTION, so its reconciler would never run; declare RECONCILE_BEFORE_RETRY"
               .formatted(contract.name()));
     }
-    return new WorkDefinition<>(contract, handoff, adapter, reconciler, callback, batchCallback);
+    Duration minimum = adapter().flatMap(each -> each.lookupDelay().bound()).orElse(Duration.ZERO);
+    if (delay.bound().orElse(minimum).compareTo(minimum) < 0) {
+      throw invalid(
+          "the lookup delay of contract %s must be at least %s, which its adapter declares"
+              .formatted(contract.name(), Arguments.format(minimum)));
+    }
+    return with(
+        copy -> {
+          copy.reconciler = reconciler;
+          copy.lookupDelay = delay;
+        });
   }
 
   /**
@@ -147,7 +201,7 @@ public final class WorkDefinition<P, R> implements WorkExecutor<P, R> {
   public WorkDefinition<P, R> onCompletion(WorkCompletionHandler<P, R> callback) {
     requireNonNull(callback, "callback");
     requireNoCallback();
-    return new WorkDefinition<>(contract, handoff, adapter, reconciler, callback, null);
+    return with(copy -> copy.callback = callback);
   }
 
   /**
@@ -161,52 +215,158 @@ public final class WorkDefinition<P, R> implements WorkExecutor<P, R> {
   public WorkDefinition<P, R> onCompletionBatch(WorkBatchCompletionHandler<P, R> callback) {
     requireNonNull(callback, "callback");
     requireNoCallback();
-    return new WorkDefinition<>(contract, handoff, adapter, reconciler, null, callback);
+    return with(copy -> copy.batchCallback = callback);
   }
 
   private void requireNoCallback() {
-    if (callback != null || batchCallback != null) {
+    if (hasCallback()) {
       throw invalid(
           "contract %s has two completion callbacks; combine them into one"
               .formatted(contract.name()));
     }
   }
 
-  @Override
+  private boolean hasCallback() {
+    return options.callback != null || options.batchCallback != null;
+  }
+
+  /**
+   * Sets the account at the provider that the jobs of a scope use. It is part of each request's
+   * {@linkplain WorkContract#destination(String) destination}, so it must change exactly when the
+   * provider would no longer know the earlier requests. Never derive it from an API key, which can
+   * be rotated. Default: none.
+   *
+   * <p>The worker calls the function before it claims jobs, so it must not block. If it throws, the
+   * scope's jobs do not run, and get the code {@code account_unknown}.
+   *
+   * @param account maps a scope to the account's ID, 1 to 200 characters from {@code A-Z a-z 0-9 .
+   *     _ : -}, or to empty if the scope has none
+   * @return a copy with this setting
+   * @throws FenceException DUR100 if the definition has an adapter, which names the account itself
+   */
+  public WorkDefinition<P, R> account(Function<String, Optional<String>> account) {
+    requireNonNull(account, "account");
+    if (options.adapter != null) {
+      throw invalid(
+          "contract %s takes its account from its adapter; remove account(..)"
+              .formatted(contract.name()));
+    }
+    return with(copy -> copy.account = account);
+  }
+
+  /**
+   * Runs code around every attempt, for example to time it. All other settings still apply, whether
+   * they come before or after this one. A later decorator runs outside an earlier one.
+   *
+   * <pre>{@code
+   * definition.wrap(next -> work -> timer.recordCallable(() -> next.execute(work)));
+   * }</pre>
+   *
+   * @param decorator called when the definition is registered; its executor must return the exit of
+   *     the given one
+   * @return a copy with this decorator
+   */
+  public WorkDefinition<P, R> wrap(UnaryOperator<WorkExecutor<P, R>> decorator) {
+    requireNonNull(decorator, "decorator");
+    return with(copy -> copy.decorators.add(decorator));
+  }
+
+  /** {@return the contract whose jobs this definition runs} */
   public WorkContract<P, R> contract() {
     return contract;
   }
 
-  /** {@return the adapter that makes the provider call} */
-  public ProviderAdapter<P, R> adapter() {
-    return adapter;
+  /** {@return the adapter that makes the provider call, if any} */
+  public Optional<ProviderAdapter<P, R>> adapter() {
+    return Optional.ofNullable(options.adapter);
   }
 
-  @Override
-  public WorkExit<R> execute(WorkContext<P, R> work) throws Exception {
-    return adapter.execute(contract, work, new AdapterHandoff<>(handoff.apply(work)));
+  /**
+   * Checks that the definition is complete, and builds the code that a worker runs for each
+   * attempt. That code includes no reconciler, callback or account, so use {@link #wrap} to
+   * decorate a definition.
+   *
+   * @return the executor inside its decorators
+   * @throws FenceException DUR100 if a required reconciler is missing, or if an executor implements
+   *     a reconciler or completion callback and the definition declares none
+   */
+  public WorkExecutor<P, R> executor() {
+    if (body instanceof Managed<P, R>
+        && options.reconciler == null
+        && contract.providerSafety() == ProviderSafety.RECONCILE_BEFORE_RETRY) {
+      throw invalid(
+          "contract %s is RECONCILE_BEFORE_RETRY, but its definition has no reconciler; add reconcile(..) or declare MANUAL_RESOLUTION"
+              .formatted(contract.name()));
+    }
+    WorkExecutor<P, R> executor = requireDeclared(body.executor());
+    for (UnaryOperator<WorkExecutor<P, R>> decorator : options.decorators) {
+      executor = requireDeclared(requireNonNull(decorator.apply(executor), "decorated executor"));
+    }
+    return executor;
   }
 
-  @Override
-  public Optional<String> account(String scope) {
-    return adapter.account(scope);
+  /** An executor's other interfaces declare nothing, although its author may expect them to. */
+  private WorkExecutor<P, R> requireDeclared(WorkExecutor<P, R> executor) {
+    String missing;
+    if (executor instanceof WorkCompletionHandler<?, ?> && !hasCallback()) {
+      missing = "onCompletion";
+    } else if (executor instanceof WorkBatchCompletionHandler<?, ?> && !hasCallback()) {
+      missing = "onCompletionBatch";
+    } else if (executor instanceof WorkReconciler<?, ?>
+        && options.reconciler == null
+        && contract.providerSafety() != ProviderSafety.MANUAL_RESOLUTION) {
+      missing = "reconcile";
+    } else {
+      return executor;
+    }
+    throw invalid(
+        "%s.%s would never run; add %s(..) to the definition of contract %s"
+            .formatted(executor.getClass().getName(), missing, missing, contract.name()));
   }
 
-  Optional<WorkReconciler<P, R>> reconciler() {
-    return Optional.ofNullable(reconciler);
+  /**
+   * {@return the {@linkplain #account account} that the jobs of a scope use, if any}
+   *
+   * @param scope the scope of the job
+   */
+  public Optional<String> accountOf(String scope) {
+    return options.account.apply(scope);
   }
 
-  Optional<WorkCompletionHandler<P, R>> completionHandler() {
-    return Optional.ofNullable(callback);
+  /** {@return the reconciler, if any} */
+  public Optional<WorkReconciler<P, R>> reconciler() {
+    return Optional.ofNullable(options.reconciler);
   }
 
-  Optional<WorkBatchCompletionHandler<P, R>> batchCompletionHandler() {
-    return Optional.ofNullable(batchCallback);
+  /** {@return the delay that was declared with the reconciler; unbounded if none was declared} */
+  public LookupDelay lookupDelay() {
+    return options.lookupDelay;
   }
 
-  private WorkDefinition<P, R> with(UnaryOperator<Handoff<Void, R>> setting) {
+  /** {@return the callback that was passed to {@link #onCompletion}, if any} */
+  public Optional<WorkCompletionHandler<P, R>> completionHandler() {
+    return Optional.ofNullable(options.callback);
+  }
+
+  /** {@return the callback that was passed to {@link #onCompletionBatch}, if any} */
+  public Optional<WorkBatchCompletionHandler<P, R>> batchCompletionHandler() {
+    return Optional.ofNullable(options.batchCallback);
+  }
+
+  private WorkDefinition<P, R> with(Consumer<Options<P, R>> change) {
+    Options<P, R> changed = options.copy();
+    change.accept(changed);
+    return new WorkDefinition<>(contract, body, changed);
+  }
+
+  private WorkDefinition<P, R> withHandoff(String name, UnaryOperator<Handoff<Void, R>> setting) {
+    if (!(body instanceof Managed<P, R> managed)) {
+      throw invalid(
+          "the executor of contract %s runs its own handoff; call %s(..) on work.handOff(..) instead of on the definition"
+              .formatted(contract.name(), name));
+    }
     return new WorkDefinition<>(
-        contract, handoff.andThen(setting), adapter, reconciler, callback, batchCallback);
+        contract, new Managed<>(managed.handoff().andThen(setting), managed.call()), options);
   }
 
   /**
@@ -242,6 +402,18 @@ public final class WorkDefinition<P, R> implements WorkExecutor<P, R> {
     public CallStep<P, R> alwaysAuthorized() {
       return authorize((tx, work) -> true);
     }
+
+    /**
+     * Sets a custom executor, which runs the handoff and calls the provider itself. Declare the
+     * reconciler, the completion callback and the account on the returned definition.
+     *
+     * @param executor runs each attempt
+     * @return the definition
+     */
+    public WorkDefinition<P, R> execute(WorkExecutor<P, R> executor) {
+      return new WorkDefinition<>(
+          contract, new Custom<>(requireNonNull(executor, "executor")), new Options<>());
+    }
   }
 
   /**
@@ -262,27 +434,15 @@ public final class WorkDefinition<P, R> implements WorkExecutor<P, R> {
     }
 
     /**
-     * Sets a call that has had its effect if it returns. If the client returns a decline instead of
-     * throwing an exception, use {@link #submit}.
-     *
-     * @param call returns the job's result, or null if there is none
-     * @return the definition
-     */
-    public WorkDefinition<P, R> send(Call<P, R, R> call) {
-      requireNonNull(call, "call");
-      return sendWith(new PlainCall<>((work, handoff) -> handoff.thenSend(key -> call.call(work))));
-    }
-
-    /**
-     * Sets a call that maps the provider's response to an exit, such as {@link WorkExit#pending}.
+     * Sets a call that maps the provider's response to an exit, such as {@link WorkExit#succeeded}
+     * or {@link WorkExit#rejected}.
      *
      * @param call returns the exit; null is an ambiguous outcome
      * @return the definition
      */
-    public WorkDefinition<P, R> submit(Call<P, R, WorkExit<R>> call) {
+    public WorkDefinition<P, R> send(Call<P, R> call) {
       requireNonNull(call, "call");
-      return sendWith(
-          new PlainCall<>((work, handoff) -> handoff.thenSubmit(key -> call.call(work))));
+      return define(handoff -> work -> handoff.thenSend(key -> call.call(work)));
     }
 
     /**
@@ -294,13 +454,21 @@ public final class WorkDefinition<P, R> implements WorkExecutor<P, R> {
      */
     public WorkDefinition<P, R> sendWith(ProviderAdapter<P, R> adapter) {
       requireNonNull(adapter, "adapter").checkContract(contract);
-      return new WorkDefinition<>(
-          contract,
-          work -> work.handOff(tx -> authorization.allows(tx, work)),
-          adapter,
-          adapter.reconciler().orElse(null),
-          null,
-          null);
+      return define(
+              handoff -> work -> adapter.execute(contract, work, new AdapterHandoff<>(handoff)))
+          .with(
+              copy -> {
+                copy.adapter = adapter;
+                copy.account = adapter::account;
+                copy.reconciler = adapter.reconciler().orElse(null);
+                copy.lookupDelay = requireNonNull(adapter.lookupDelay(), "lookupDelay");
+              });
+    }
+
+    private WorkDefinition<P, R> define(Function<Handoff<Void, R>, WorkExecutor<P, R>> call) {
+      Body<P, R> body =
+          new Managed<>(work -> work.handOff(tx -> authorization.allows(tx, work)), call);
+      return new WorkDefinition<>(contract, body, new Options<>());
     }
   }
 
@@ -330,19 +498,18 @@ public final class WorkDefinition<P, R> implements WorkExecutor<P, R> {
    *
    * @param <P> the payload type
    * @param <R> the result type
-   * @param <T> the type that the call returns
    */
   @FunctionalInterface
-  public interface Call<P, R, T> {
+  public interface Call<P, R> {
 
     /**
      * Calls the provider once. Send {@link Work#providerKey} as the idempotency key.
      *
      * @param work the job and its attempt context
-     * @return the result or the exit
+     * @return the exit that the provider's response proves; null is an ambiguous outcome
      * @throws Exception if the call fails; the outcome is ambiguous unless mapped by {@link
      *     WorkDefinition#ifThrown}
      */
-    @Nullable T call(WorkContext<P, R> work) throws Exception;
+    @Nullable WorkExit<R> call(WorkContext<P, R> work) throws Exception;
   }
 }

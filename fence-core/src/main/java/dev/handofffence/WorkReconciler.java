@@ -1,10 +1,9 @@
 package dev.handofffence;
 
-import java.util.Optional;
 
 /**
  * Resolves an ambiguous outcome by querying the provider (protocol section 7). Pass it to {@link
- * WorkDefinition#reconcile}, or implement it on the executor.
+ * WorkDefinition#reconcile}.
  *
  * <p>Workers call the reconciler for a suspended job, with backoff, until the outcome is known.
  * After an ambiguous attempt, the first call waits for the lease duration (30 seconds by default)
@@ -22,25 +21,8 @@ import java.util.Optional;
  * @param <P> the payload type
  * @param <R> the result type
  */
+@FunctionalInterface
 public interface WorkReconciler<P, R> {
-
-  /**
-   * {@return the reconciler of an executor: that of a {@link WorkDefinition}, or else the executor
-   * itself if it implements this interface}
-   *
-   * @param <P> the payload type
-   * @param <R> the result type
-   * @param executor the executor
-   */
-  @SuppressWarnings("unchecked") // an executor has one contract
-  static <P, R> Optional<WorkReconciler<P, R>> of(WorkExecutor<P, R> executor) {
-    if (executor instanceof WorkDefinition<P, R> definition) {
-      return definition.reconciler();
-    }
-    return executor instanceof WorkReconciler<?, ?>
-        ? Optional.of((WorkReconciler<P, R>) executor)
-        : Optional.empty();
-  }
 
   /**
    * Determines whether the effect occurred, usually by looking up {@link Work#providerKey} at the

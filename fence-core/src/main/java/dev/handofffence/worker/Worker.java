@@ -4,7 +4,7 @@ import dev.handofffence.CancellationToken;
 import dev.handofffence.FenceException;
 import dev.handofffence.Provider;
 import dev.handofffence.Schedule;
-import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.internal.worker.WorkerBuilder;
 import java.time.Duration;
@@ -15,7 +15,7 @@ import javax.sql.DataSource;
  * Claims and runs jobs on background threads until it is closed. Thread-safe.
  *
  * <pre>{@code
- * try (Worker worker = Worker.builder(queue).register(new ChargeCard()).start()) {
+ * try (Worker worker = Worker.builder(queue).register(chargeCard).start()) {
  *   shutdown.await();
  * }
  * }</pre>
@@ -64,15 +64,14 @@ public interface Worker extends AutoCloseable {
   interface Builder {
 
     /**
-     * Registers {@linkplain dev.handofffence.WorkDefinition definitions} and other executors. The
-     * worker claims only jobs of their contracts.
+     * Registers definitions. The worker claims only jobs of their contracts.
      *
-     * @param executors one executor per contract name
+     * @param definitions one definition per contract name
      * @return this builder
-     * @throws FenceException DUR100 if a contract already has an executor, or a definition lacks
-     *     the reconciler that its contract requires
+     * @throws FenceException DUR100 if a contract already has a definition, or a definition is
+     *     {@linkplain WorkDefinition#executor() incomplete}
      */
-    Builder register(WorkExecutor<?, ?>... executors);
+    Builder register(WorkDefinition<?, ?>... definitions);
 
     /**
      * Declares schedules in the default scope. Only workers that declare a schedule enqueue its

@@ -3,6 +3,7 @@ package dev.handofffence.internal.lifecycle;
 import static dev.handofffence.internal.lifecycle.Instants.latest;
 import static java.util.Objects.requireNonNullElse;
 
+import dev.handofffence.LookupDelay;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -26,7 +27,7 @@ public record Lookup(
     boolean isProof,
     Instant beganAt,
     Duration sendTimeLimit,
-    Duration delay,
+    LookupDelay delay,
     List<Sender> workers) {
 
   /**
@@ -87,10 +88,10 @@ public record Lookup(
             .anyMatch(each -> !each.isConnected && each.wasRunningAfter(job.row.quietSince))) {
       quietSince = job.now();
     }
-    if (ledger.openOperation().isPresent()) {
+    if (ledger.openOperation().isPresent() || delay.bound().isEmpty()) {
       return new Cause.Inconclusive(null, quietSince, null);
     }
-    Instant provesFrom = latest(endOfTimeLimits(job, ledger), quietSince).plus(delay);
+    Instant provesFrom = latest(endOfTimeLimits(job, ledger), quietSince).plus(delay.bound().get());
     return beganAt.isBefore(provesFrom)
         ? new Cause.Inconclusive(null, quietSince, provesFrom)
         : conclusion(ledger);

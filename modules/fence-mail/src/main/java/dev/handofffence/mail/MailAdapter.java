@@ -57,8 +57,8 @@ record MailAdapter<P>(MailServer server, MailServer.Composer<P> composer)
       return WorkExit.failedWithoutEffect("no_recipient");
     }
     try (Delivery delivery = server.newDelivery()) {
-      Handoff.Send<WorkExit<Void>> send = connect(delivery, message, recipients);
-      return handoff.ifThrown(MessagingException.class, delivery::exitOf).thenSubmit(send);
+      Handoff.Send<Void> send = connect(delivery, message, recipients);
+      return handoff.ifThrown(MessagingException.class, delivery::exitOf).thenSend(send);
     }
   }
 
@@ -66,8 +66,8 @@ record MailAdapter<P>(MailServer server, MailServer.Composer<P> composer)
    * Connects before the handoff, so that a crash during the TLS handshake or login is not
    * ambiguous. A failure is thrown from the send, where the library records and maps it.
    */
-  private Handoff.Send<WorkExit<Void>> connect(
-      Delivery delivery, JobMessage message, Address[] recipients) throws MessagingException {
+  private Handoff.Send<Void> connect(Delivery delivery, JobMessage message, Address[] recipients)
+      throws MessagingException {
     try {
       server.connect(delivery);
     } catch (MessagingException e) {

@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNullElse;
 import dev.handofffence.FenceException;
 import dev.handofffence.Limit;
 import dev.handofffence.Provider;
-import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkDefinition;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.Collection;
@@ -57,14 +57,14 @@ record ProviderSettings(
   }
 
   /**
-   * Finds the named provider in the executors' contracts, and returns the limits for the worker to
+   * Finds the named provider in the definitions' contracts, and returns the limits for the worker to
    * merge into it.
    */
-  Provider applyTo(String name, Collection<WorkExecutor<?, ?>> executors) {
+  Provider applyTo(String name, Collection<WorkDefinition<?, ?>> definitions) {
     try {
       Provider declared =
-          executors.stream()
-              .flatMap(executor -> executor.contract().provider().stream())
+          definitions.stream()
+              .flatMap(definition -> definition.contract().provider().stream())
               .filter(provider -> provider.name().equals(name))
               .findAny()
               .orElseGet(() -> Provider.named(name));

@@ -1,6 +1,6 @@
 package dev.handofffence.spring;
 
-import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.stripe.StripeAccount;
 import dev.handofffence.stripe.StripeWebhook;
@@ -25,7 +25,7 @@ import org.springframework.web.servlet.function.ServerResponse;
 @AutoConfiguration(after = FenceAutoConfiguration.class)
 @ConditionalOnClass({StripeWebhook.class, RouterFunction.class})
 @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
-@ConditionalOnBean({Database.class, WorkExecutor.class})
+@ConditionalOnBean({Database.class, WorkDefinition.class})
 class StripeWebhookAutoConfiguration {
 
   @Bean
@@ -34,7 +34,7 @@ class StripeWebhookAutoConfiguration {
       Environment environment,
       WorkQueue queue,
       ObjectProvider<StripeAccount> account,
-      List<WorkExecutor<?, ?>> executors,
+      List<WorkDefinition<?, ?>> definitions,
       ApplicationEventPublisher events) {
     // Unlike binding, getProperty() fails for a placeholder that is not resolved.
     if (environment.getProperty("fence.stripe.webhook-secret") == null) {
@@ -42,7 +42,7 @@ class StripeWebhookAutoConfiguration {
     }
     String secret = Objects.requireNonNull(properties.stripe().webhookSecret());
     StripeWebhook webhook =
-        StripeWebhook.of(queue, account.getObject(), secret, executors)
+        StripeWebhook.of(queue, account.getObject(), secret, definitions)
             .onCustomerAction(events::publishEvent);
     return RouterFunctions.route()
         .POST(

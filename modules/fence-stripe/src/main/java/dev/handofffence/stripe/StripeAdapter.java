@@ -73,7 +73,7 @@ record StripeAdapter<P>(
       return handoff
           .ifThrown(
               StripeException.class, thrown -> WorkExit.retryBeforeEffect("account_unverified"))
-          .thenSubmit(
+          .thenSend(
               key -> {
                 SendCheck.current().begin();
                 throw e;
@@ -84,7 +84,7 @@ record StripeAdapter<P>(
     StripeClient stripe = transport.client();
     return handoff
         .ifThrown(StripeException.class, e -> exitOf(e, request, work.providerKey(), transport))
-        .thenSubmit(key -> request.send(stripe, options).exit(kind));
+        .thenSend(key -> request.send(stripe, options).exit(kind));
   }
 
   private WorkExit<String> exitOf(

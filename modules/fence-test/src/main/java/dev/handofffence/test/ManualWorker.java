@@ -3,7 +3,7 @@ package dev.handofffence.test;
 import dev.handofffence.Problem;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
-import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.test.StoreTime.Due;
@@ -48,7 +48,7 @@ final class ManualWorker implements TestWorker {
   private final StoreTime storeTime;
   private final Consumer<Problem> onEarlyStop;
   private final int concurrency;
-  private final Map<String, WorkExecutor<?, ?>> executors = new LinkedHashMap<>();
+  private final Map<String, WorkDefinition<?, ?>> definitions = new LinkedHashMap<>();
 
   /**
    * One worker per nesting level of {@link #runOnce} calls. These calls are nested when a test runs
@@ -95,13 +95,13 @@ final class ManualWorker implements TestWorker {
    */
   ManualWorker ignoringEarlyStops() {
     return new ManualWorker(queue, dispatcher, storeTime, problem -> {}, 1)
-        .register(executors.values().toArray(WorkExecutor<?, ?>[]::new));
+        .register(definitions.values().toArray(WorkDefinition<?, ?>[]::new));
   }
 
   @Override
-  public ManualWorker register(WorkExecutor<?, ?>... added) {
-    for (WorkExecutor<?, ?> executor : added) {
-      executors.put(executor.contract().name(), executor);
+  public ManualWorker register(WorkDefinition<?, ?>... added) {
+    for (WorkDefinition<?, ?> definition : added) {
+      definitions.put(definition.contract().name(), definition);
     }
     workers.clear();
     return this;
@@ -115,7 +115,7 @@ final class ManualWorker implements TestWorker {
   }
 
   /**
-   * Runs due jobs until none remain or the worker makes no more progress. Jobs without an executor
+   * Runs due jobs until none remain or the worker makes no more progress. Jobs without a definition
    * stay due.
    */
   @Override
@@ -173,14 +173,14 @@ final class ManualWorker implements TestWorker {
     new FailureModeVerifier<>(queue, storeTime, this, requests, provider).check();
   }
 
-  /** Returns the executor of a contract. */
-  @SuppressWarnings("unchecked") // executors are stored under the name of their contract
-  <P, R> WorkExecutor<P, R> executor(WorkContract<P, R> contract) {
-    WorkExecutor<?, ?> executor = executors.get(contract.name());
-    if (executor == null) {
-      throw new IllegalStateException("No executor is registered for " + contract);
+  /** Returns the definition of a contract. */
+  @SuppressWarnings("unchecked") // definitions are stored under the name of their contract
+  <P, R> WorkDefinition<P, R> definition(WorkContract<P, R> contract) {
+    WorkDefinition<?, ?> definition = definitions.get(contract.name());
+    if (definition == null) {
+      throw new IllegalStateException("No definition is registered for " + contract);
     }
-    return (WorkExecutor<P, R>) executor;
+    return (WorkDefinition<P, R>) definition;
   }
 
   private Worker.Builder worker(int depth) {
@@ -190,7 +190,7 @@ final class ManualWorker implements TestWorker {
               .dispatcher(dispatcher)
               .concurrency(concurrency)
               .threadPool(storeTime::execute)
-              .register(executors.values().toArray(WorkExecutor<?, ?>[]::new)));
+              .register(definitions.values().toArray(WorkDefinition<?, ?>[]::new)));
     }
     return workers.get(depth);
   }

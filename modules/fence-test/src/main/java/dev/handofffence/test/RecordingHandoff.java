@@ -25,15 +25,15 @@ record RecordingHandoff<T, R>(Handoff<T, R> handoff, RecordedAttempt attempt)
   }
 
   @Override
-  public Handoff<T, R> withReference(Function<? super R, String> reference) {
-    return new RecordingHandoff<>(handoff.withReference(reference), attempt);
+  public Handoff<T, R> reference(Function<? super R, String> reference) {
+    return new RecordingHandoff<>(handoff.reference(reference), attempt);
   }
 
   @Override
-  public WorkExit<R> thenSubmit(SendWith<T, WorkExit<R>> send) {
+  public WorkExit<R> thenSend(SendWith<T, R> send) {
     attempt.enter(Phase.DECIDING);
     WorkExit<R> exit =
-        handoff.thenSubmit(
+        handoff.thenSend(
             (key, value) -> {
               attempt.committed();
               try {

@@ -1,0 +1,6 @@
+package dev.handofffence;
+
+import java.time.Duration;
+import java.util.Optional;
+
+record DeclaredLookupDelay(Optional<Duration> bound) implements LookupDelay {}

@@ -1,0 +1,42 @@
+package dev.handofffence;
+
+import dev.handofffence.internal.validation.Arguments;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * How long a request can take to become visible to a {@link WorkReconciler} after its sender has
+ * given up (protocol section 7). {@link Evidence#notFound} proves nothing before then. Immutable.
+ *
+ * <p>The declaration of the reconciler's worker decides, so it also affects jobs that are already
+ * enqueued. Deploy a longer delay to every worker before you rely on it.
+ */
+public sealed interface LookupDelay permits DeclaredLookupDelay {
+
+  /**
+   * Declares a bound. If a request takes longer, its effect can happen twice.
+   *
+   * @param bound 100 ms to 30 days. Add the provider's longest processing time, the lag of its
+   *     search and, unless the client resets its connections, two minutes of TCP retransmissions.
+   * @return the delay
+   * @throws FenceException DUR100 if the value is out of range
+   */
+  static LookupDelay atMost(Duration bound) {
+    Arguments.between("bound", bound, Duration.ofMillis(100), Duration.ofDays(30));
+    return new DeclaredLookupDelay(Optional.of(bound));
+  }
+
+  /**
+   * Declares that no bound is known. A lookup that finds nothing, or only a rejection, then never
+   * closes a request that got no answer. The job stays suspended with an unknown effect until a
+   * success is found or an operator resolves it.
+   *
+   * @return the delay
+   */
+  static LookupDelay unbounded() {
+    return new DeclaredLookupDelay(Optional.empty());
+  }
+
+  /** {@return the longest delay, or empty if no bound is known} */
+  Optional<Duration> bound();
+}
