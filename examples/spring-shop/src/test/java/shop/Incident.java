@@ -7,6 +7,7 @@ import dev.handofffence.Work;
 import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
@@ -80,11 +81,12 @@ final class Incident {
     return Worker.builder(queue)
         .name("shop-1")
         .concurrency(4)
-        .register(new ChargeExecutor())
+        .register(new ChargeExecutor().definition())
         .register(
-            new SimulatedExecutor(RECEIPT, (key, order) -> WorkExit.succeeded("msg_" + order)))
-        .register(new SimulatedExecutor(SHIPMENT, (key, order) -> ship(order)))
-        .register(new SimulatedExecutor(PAYOUT, (key, order) -> payOut(order)));
+            new SimulatedExecutor(RECEIPT, (key, order) -> WorkExit.succeeded("msg_" + order))
+                .definition())
+        .register(new SimulatedExecutor(SHIPMENT, (key, order) -> ship(order)).definition())
+        .register(new SimulatedExecutor(PAYOUT, (key, order) -> payOut(order)).definition());
   }
 
   private void createOrders() {
@@ -136,25 +138,23 @@ final class Incident {
   private static class SimulatedExecutor implements WorkExecutor<Integer, String> {
 
     private final WorkContract<Integer, String> contract;
-    private final Handoff.SendWith<Integer, WorkExit<String>> provider;
+    private final Handoff.SendWith<Integer, String> provider;
 
     SimulatedExecutor(
-        WorkContract<Integer, String> contract,
-        Handoff.SendWith<Integer, WorkExit<String>> provider) {
+        WorkContract<Integer, String> contract, Handoff.SendWith<Integer, String> provider) {
       this.contract = contract;
       this.provider = provider;
     }
 
-    @Override
-    public WorkContract<Integer, String> contract() {
-      return contract;
+    WorkDefinition<Integer, String> definition() {
+      return WorkDefinition.of(contract).execute(this);
     }
 
     @Override
     public WorkExit<String> execute(WorkContext<Integer, String> work) {
       return work.handOff(tx -> true)
           .ifThrown(HttpException.class, HttpException::exit)
-          .thenSubmit(key -> provider.send(key, work.payload()));
+          .thenSend(key -> provider.send(key, work.payload()));
     }
   }
 
@@ -170,6 +170,11 @@ final class Incident {
       if (!recovered && work.payload() % 75 == 0) {
         throw new IllegalStateException("Order " + work.payload() + " has no billing address");
       }
+    }
+
+    @Override
+    WorkDefinition<Integer, String> definition() {
+      return super.definition().onCompletion(this);
     }
   }
 }

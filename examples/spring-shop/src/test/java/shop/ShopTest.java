@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
 import dev.handofffence.Work;
-import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.AuditInfo;
@@ -85,7 +85,7 @@ class ShopTest {
     stripe.reset();
     mail.reset();
     worker = TestWorker.on(app.getBean(WorkQueue.class), database);
-    app.getBeansOfType(WorkExecutor.class).values().forEach(worker::register);
+    app.getBeansOfType(WorkDefinition.class).values().forEach(worker::register);
   }
 
   @ParameterizedTest

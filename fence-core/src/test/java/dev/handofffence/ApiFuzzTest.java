@@ -52,7 +52,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class ApiFuzzTest {
 
   private static final WorkContract<String, String> CONTRACT =
-      WorkContract.of("a", String.class, String.class, ProviderSafety.PROVIDER_KEYED);
+      WorkContract.of("a", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
+          .idempotencyWindow(Duration.ofHours(24));
 
   @AutoClose private final Store store = new Store();
   private final Set<String> defects = new TreeSet<>();

@@ -7,7 +7,6 @@ import static org.jooq.impl.DSL.table;
 
 import dev.handofffence.fixture.Application;
 import dev.handofffence.fixture.Application.Attempted;
-import dev.handofffence.fixture.Application.Executor;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.CapturedLog;
@@ -63,10 +62,9 @@ class ApiMisuseTest {
         private final HttpClient provider = HttpClient.newHttpClient();
         private final HttpRequest charge = HttpRequest.newBuilder(URI.create("http://bank")).build();
 
-        @Override
-        public WorkContract<String, String> contract() {
-          return WorkContract.of("charge", String.class, String.class, ProviderSafety.PROVIDER_KEYED);
-        }
+        WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(WorkContract.of("charge", String.class, String.class, ProviderSafety.PROVIDER_KEYED).idempotencyWindow(Duration.ofHours(24))).execute(this);
+    }
 
         @Override
         public WorkExit<String> execute(WorkContext<String, String> work) throws Exception {
@@ -98,7 +96,7 @@ class ApiMisuseTest {
   @Test
   void handoffThenSend_compiles() {
     String body =
-        "return work.handOff(tx -> true).thenSend(key -> provider.send(charge, HttpResponse.BodyHandlers.ofString()).body());";
+        "return work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded(provider.send(charge, HttpResponse.BodyHandlers.ofString()).body()));";
 
     assertThat(SourceFiles.compile(Map.of("ChargeCard", EXECUTOR.formatted(body)), classes))
         .isEmpty();
@@ -118,7 +116,7 @@ class ApiMisuseTest {
         application.attempt(
             decorated,
             Application.contract(ProviderSafety.PROVIDER_KEYED),
-            work -> work.handOff(tx -> true).thenSend(application::send));
+            work -> work.handOff(tx -> true).thenSend(application::succeed));
 
     assertThat(application.sent).containsExactly(application.providerKey(attempted.work()));
   }
@@ -130,7 +128,7 @@ class ApiMisuseTest {
         application.attempt(
             WorkQueue.builder(application.store.database.runtime()).maxPayloadBytes(limit).build(),
             Application.contract(ProviderSafety.MANUAL_RESOLUTION),
-            work -> work.handOff(tx -> true).thenSend(key -> "sent"));
+            work -> work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded("sent")));
 
     assertThat(application.store.history(attempted.work())).endsWith(event);
   }
@@ -151,12 +149,12 @@ class ApiMisuseTest {
       delimiter = '|',
       textBlock =
           """
-          the transaction in the send   | return work.handOff(tx -> true).thenSend(key -> tx.toString());                           | cannot find symbol
-          the provider in the callback  | return work.handOff(tx -> provider.send(charge, null) != null).thenSend(key -> "sent");  | unreported exception
+          the transaction in the send   | return work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded(tx.toString()));                           | cannot find symbol
+          the provider in the callback  | return work.handOff(tx -> provider.send(charge, null) != null).thenSend(key -> WorkExit.succeeded("sent"));  | unreported exception
           a handoff that never sends    | return work.handOff(tx -> true);                                                         | incompatible types
-          a send without the key        | return work.handOff(tx -> true).thenSend(() -> "sent");                                  | incompatible
-          assigning a captured variable | return work.handOff(tx -> { card = "7"; return true; }).thenSend(key -> card);          | local variables referenced from a lambda
-          an effect after a denial      | return work.handOff(tx -> true).ifDenied(WorkExit.succeeded("sent")).thenSend(key -> ""); | incompatible
+          a send without the key        | return work.handOff(tx -> true).thenSend(() -> WorkExit.succeeded("sent"));                                  | incompatible
+          assigning a captured variable | return work.handOff(tx -> { card = "7"; return true; }).thenSend(key -> WorkExit.succeeded(card));          | local variables referenced from a lambda
+          an effect after a denial      | return work.handOff(tx -> true).ifDenied(WorkExit.succeeded("sent")).thenSend(key -> WorkExit.succeeded("")); | incompatible
           """)
   void mistake_doesNotCompile(String mistake, String body, String message) {
     assertThat(SourceFiles.compile(Map.of("ChargeCard", EXECUTOR.formatted(body)), classes))
@@ -191,7 +189,7 @@ class ApiMisuseTest {
       application.store.makeDue(work);
       application
           .worker(
-              new Executor<>(
+              Application.definition(
                   contract,
                   context ->
                       context
@@ -212,7 +210,7 @@ class ApiMisuseTest {
     Attempted attempted =
         application.attempt(
             ProviderSafety.MANUAL_RESOLUTION,
-            work -> work.handOff(tx -> true).thenSend(key -> null));
+            work -> work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded(null)));
 
     assertThat(application.store.history(attempted.work())).contains("result_missing");
     assertThat(application.store.state(attempted.work())).isEqualTo("succeeded");
@@ -230,7 +228,10 @@ class ApiMisuseTest {
     application.queue().enqueueAndCommit(contract.request("swallowed", "a note"));
 
     application
-        .worker(new Executor<>(contract, work -> work.handOff(tx -> true).thenSend(key -> null)))
+        .worker(
+            Application.definition(
+                contract,
+                work -> work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded(null))))
         .runOnce(1, Duration.ofMinutes(5));
 
     assertThat(application.queue().find(contract, "swallowed").orElseThrow().state())
@@ -252,7 +253,7 @@ class ApiMisuseTest {
                               return true;
                             }
                           })
-                      .thenSend(application::send));
+                      .thenSend(application::succeed));
 
       assertThat(attempted.exit()).isEqualTo(WorkExit.retryBeforeEffect("handoff_failed"));
       assertThat(application.sent).isEmpty();
@@ -268,9 +269,9 @@ class ApiMisuseTest {
             work ->
                 work.handOff(
                         tx ->
-                            work.handOff(inner -> true).thenSend(application::send)
+                            work.handOff(inner -> true).thenSend(application::succeed)
                                 instanceof WorkExit.Succeeded)
-                    .thenSend(application::send));
+                    .thenSend(application::succeed));
 
     assertThat(attempted.exit()).isEqualTo(WorkExit.retryBeforeEffect("handoff_failed"));
     assertThat(application.sent).isEmpty();
@@ -282,8 +283,8 @@ class ApiMisuseTest {
         application.attempt(
             ProviderSafety.PROVIDER_KEYED,
             work -> {
-              WorkExit<String> first = work.handOff(tx -> true).thenSend(application::send);
-              assertThatThrownBy(() -> work.handOff(tx -> true).thenSend(application::send))
+              WorkExit<String> first = work.handOff(tx -> true).thenSend(application::succeed);
+              assertThatThrownBy(() -> work.handOff(tx -> true).thenSend(application::succeed))
                   .isInstanceOf(FenceException.class)
                   .hasMessageContaining("DUR125");
               return first;
@@ -306,7 +307,7 @@ class ApiMisuseTest {
       application.store.makeDue(work);
       application
           .worker(
-              new Executor<>(
+              Application.definition(
                   contract,
                   context ->
                       context
@@ -342,7 +343,7 @@ class ApiMisuseTest {
         application.queue(framework),
         Application.contract(ProviderSafety.PROVIDER_KEYED),
         work -> {
-          assertThatThrownBy(() -> work.handOff(tx -> true).thenSend(application::send))
+          assertThatThrownBy(() -> work.handOff(tx -> true).thenSend(application::succeed))
               .isInstanceOf(FenceException.class)
               .hasMessageContaining("DUR125");
           return WorkExit.retryBeforeEffect("refused");
@@ -371,7 +372,7 @@ class ApiMisuseTest {
                           "UPDATE app.authority SET allowed = false WHERE operation = 'unlocked'");
                       return isAllowed;
                     })
-                .thenSend(application::send));
+                .thenSend(application::succeed));
 
     assertThat(application.sent).as("charged after the authorization was revoked").hasSize(1);
   }
@@ -393,7 +394,7 @@ class ApiMisuseTest {
                           field.set("card of " + work.key());
                           return true;
                         })
-                    .thenSend(key -> provider.charge(field::get)));
+                    .thenSend(key -> WorkExit.succeeded(provider.charge(field::get))));
 
     assertThat(charged).hasSize(2);
     assertThat(Set.copyOf(charged)).hasSize(1);
@@ -406,7 +407,7 @@ class ApiMisuseTest {
             "notes.card-from-the-callback",
             (work, provider) ->
                 work.handOffWith(tx -> Optional.of("card of " + work.key()))
-                    .thenSend((key, card) -> provider.charge(() -> card)));
+                    .thenSend((key, card) -> WorkExit.succeeded(provider.charge(() -> card))));
 
     assertThat(charged)
         .containsExactlyInAnyOrder(
@@ -426,7 +427,8 @@ class ApiMisuseTest {
       String name, BiFunction<WorkContext<String, String>, Provider, WorkExit<String>> attempt)
       throws Exception {
     WorkContract<String, String> contract =
-        WorkContract.of(name, String.class, String.class, ProviderSafety.PROVIDER_KEYED);
+        WorkContract.of(name, String.class, String.class, ProviderSafety.PROVIDER_KEYED)
+            .idempotencyWindow(Duration.ofHours(24));
     application.queue().enqueueAndCommit(contract.request(name + ":1", "a note"));
     application.queue().enqueueAndCommit(contract.request(name + ":2", "a note"));
     CountDownLatch prepared = new CountDownLatch(2);
@@ -441,7 +443,7 @@ class ApiMisuseTest {
     Callable<Object> worker =
         () ->
             application
-                .worker(new Executor<>(contract, work -> attempt.apply(work, provider)))
+                .worker(Application.definition(contract, work -> attempt.apply(work, provider)))
                 .runOnce(1, Duration.ofMinutes(5));
     Background<Object> other = Background.start(worker);
     worker.call();
@@ -477,8 +479,9 @@ class ApiMisuseTest {
   void keyOfFailedJob_returnsFailedDuplicate() {
     WorkContract<String, String> contract = Application.contract(ProviderSafety.PROVIDER_KEYED);
     application.queue().enqueueAndCommit(contract.request("pay-again", "a note"));
-    Executor<String, String> denying =
-        new Executor<>(contract, work -> work.handOff(tx -> false).thenSend(application::send));
+    WorkDefinition<String, String> denying =
+        Application.definition(
+            contract, work -> work.handOff(tx -> false).thenSend(application::succeed));
     application.worker(denying).runOnce(1, Duration.ofMinutes(5));
 
     EnqueueResult duplicate =

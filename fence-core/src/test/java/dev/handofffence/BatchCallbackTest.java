@@ -145,9 +145,14 @@ class BatchCallbackTest {
 
       @Override
       public void onCompletion(DSLContext tx, Work<String, String> work) {}
+
+      @Override
+      WorkDefinition<String, String> definition() {
+        return super.definition().onCompletion(this);
+      }
     }
 
-    assertThatThrownBy(() -> store.builder().register(new Both()))
+    assertThatThrownBy(() -> store.builder().register(new Both().definition()))
         .hasMessageContainingAll("DUR100", "two completion callbacks");
     assertThatThrownBy(
             () -> define().onCompletion((tx, work) -> {}).onCompletionBatch((tx, jobs) -> {}))
@@ -328,11 +333,11 @@ class BatchCallbackTest {
   }
 
   private WorkDefinition<String, String> define() {
-    return WorkDefinition.of(contract).alwaysAuthorized().send(work -> "sent");
+    return WorkDefinition.of(contract).alwaysAuthorized().send(work -> WorkExit.succeeded("sent"));
   }
 
-  private WorkExecutor<String, String> executor(WorkContract<String, String> type, Step step) {
-    return new Recording(type, step);
+  private WorkDefinition<String, String> executor(WorkContract<String, String> type, Step step) {
+    return new Recording(type, step).definition();
   }
 
   private class Recording
@@ -346,9 +351,8 @@ class BatchCallbackTest {
       this.step = step;
     }
 
-    @Override
-    public WorkContract<String, String> contract() {
-      return type;
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(type).execute(this).onCompletionBatch(this);
     }
 
     @Override
@@ -373,7 +377,7 @@ class BatchCallbackTest {
         "INSERT INTO app.ledger VALUES (?, ?, ?, ?)", work.key(), work.scope(), type.name(), call);
   }
 
-  private void run(WorkExecutor<?, ?>... executors) {
+  private void run(WorkDefinition<?, ?>... executors) {
     run(store.builder().register(executors));
   }
 

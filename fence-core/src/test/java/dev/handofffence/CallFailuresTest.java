@@ -80,6 +80,10 @@ class CallFailuresTest {
     public void onCompletion(DSLContext tx, Work<String, String> work) throws Exception {
       body.onCompletion(tx, work);
     }
+
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(contract).execute(this).onCompletion(this);
+    }
   }
 
   @Test
@@ -192,7 +196,11 @@ class CallFailuresTest {
             });
     enqueue(handler, 10);
     try (Worker worker =
-        APPLICATION.worker(handler).concurrency(4).stallThreshold(Duration.ofHours(1)).start()) {
+        APPLICATION
+            .worker(handler.definition())
+            .concurrency(4)
+            .stallThreshold(Duration.ofHours(1))
+            .start()) {
       blocked.await();
       store.enqueue(Store.newScope(), handler.contract, request -> request);
 
@@ -324,7 +332,10 @@ class CallFailuresTest {
   /** Returns a finished job whose completion callback no worker runs. */
   private UUID canceledWithoutAWorker() {
     Handler handler = new Handler((tx, job) -> {});
-    store.builder().register(handler).runOnce(1, Duration.ofMinutes(5)); // declares the callback
+    store
+        .builder()
+        .register(handler.definition())
+        .runOnce(1, Duration.ofMinutes(5)); // declares the callback
     UUID work = store.enqueue(handler.contract);
     operator.cancel(WorkFilter.byId(work), AUDIT);
     return work;
@@ -355,7 +366,7 @@ class CallFailuresTest {
     operator.cancel(WorkFilter.byId(work), AUDIT);
     operator.disableScope(scope, AUDIT);
 
-    run(APPLICATION.worker(handler));
+    run(APPLICATION.worker(handler.definition()));
 
     assertThat(errors(work)).isEmpty();
     boolean isNew =
@@ -440,7 +451,9 @@ class CallFailuresTest {
       dispatcher.setDataSource(store.database.dispatcher());
       try (Worker worker =
           APPLICATION
-              .worker(handler, reconciler(reconciled, (job, token) -> Evidence.applied("sent")))
+              .worker(
+                  handler.definition(),
+                  reconciler(reconciled, (job, token) -> Evidence.applied("sent")))
               .dispatcher(dispatcher)
               .pollInterval(Duration.ofMillis(10), Duration.ofMillis(50))
               .start()) {
@@ -498,7 +511,7 @@ class CallFailuresTest {
     return work;
   }
 
-  private static WorkExecutor<String, String> reconciler(
+  private static WorkDefinition<String, String> reconciler(
       WorkContract<String, String> contract, WorkReconciler<String, String> reconciler) {
     return Body.executor(contract, job -> WorkExit.ambiguous("lost"), reconciler);
   }

@@ -43,11 +43,11 @@ class CancelDeadlockTest {
             .build();
     queue.enqueueAndCommit(CHARGE.request("order-17", "a note"));
     var executor =
-        new Application.Executor<>(
+        Application.definition(
             CHARGE,
             work ->
                 work.handOff(tx -> tx.fetch(LOCK_APPLICATION_DATA).isNotEmpty())
-                    .thenSend(application::send));
+                    .thenSend(application::succeed));
     try (CallerSession caller = deadlockVictim()) {
       int backend = caller.backend();
       caller.execute(LOCK_APPLICATION_DATA);

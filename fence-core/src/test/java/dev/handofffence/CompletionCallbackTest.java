@@ -66,14 +66,13 @@ class CompletionCallbackTest {
       this.exit = exit;
     }
 
-    @Override
-    public WorkContract<String, String> contract() {
-      return contract;
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(contract).execute(this).onCompletion(this);
     }
 
     @Override
     public WorkExit<String> execute(WorkContext<String, String> work) {
-      return work.handOff(tx -> true).thenSubmit(key -> exit);
+      return work.handOff(tx -> true).thenSend(key -> exit);
     }
 
     @Override
@@ -100,8 +99,8 @@ class CompletionCallbackTest {
         new RecordingExecutor(ProviderSafety.PROVIDER_KEYED, WorkExit.succeeded("sent"));
     UUID work = application.store.enqueue(executor.contract);
 
-    assertThat(run(executor).finished()).isEqualTo(1);
-    run(executor);
+    assertThat(run(executor.definition()).finished()).isEqualTo(1);
+    run(executor.definition());
 
     assertThat(completions(work)).containsExactly("SUCCEEDED sent");
   }
@@ -113,8 +112,8 @@ class CompletionCallbackTest {
             ProviderSafety.PROVIDER_KEYED, WorkExit.failedWithoutEffect("card_declined"));
     UUID work = application.store.enqueue(executor.contract);
 
-    run(executor);
-    run(executor);
+    run(executor.definition());
+    run(executor.definition());
 
     assertThat(completions(work)).containsExactly("FAILED card_declined");
   }
@@ -127,8 +126,8 @@ class CompletionCallbackTest {
     UUID work = enqueue(executor, request -> executor.contract.request(key, "a note"));
 
     application.queue().cancel(executor.contract, key);
-    run(executor);
-    run(executor);
+    run(executor.definition());
+    run(executor.definition());
 
     assertThat(completions(work)).singleElement().asString().startsWith("CANCELED");
   }
@@ -140,8 +139,8 @@ class CompletionCallbackTest {
     UUID work = application.store.enqueue(executor.contract);
 
     application.store.passDeadline(work);
-    run(executor);
-    run(executor);
+    run(executor.definition());
+    run(executor.definition());
 
     assertThat(completions(work)).singleElement().asString().startsWith("FAILED");
   }
@@ -151,12 +150,12 @@ class CompletionCallbackTest {
     RecordingExecutor executor =
         new RecordingExecutor(ProviderSafety.MANUAL_RESOLUTION, WorkExit.ambiguous("lost"));
     UUID work = application.store.enqueue(executor.contract);
-    run(executor);
+    run(executor.definition());
     assertThat(completions(work)).as("a suspended job is not finished").isEmpty();
 
     operator().resolve(WorkFilter.byId(work), Evidence.applied("ch_17"), audit());
-    run(executor);
-    run(executor);
+    run(executor.definition());
+    run(executor.definition());
 
     assertThat(completions(work)).containsExactly("SUCCEEDED ch_17");
   }
@@ -167,12 +166,12 @@ class CompletionCallbackTest {
         new RecordingExecutor(ProviderSafety.MANUAL_RESOLUTION, WorkExit.ambiguous("lost"));
     String scope = Store.newScope();
     UUID work = application.store.enqueue(scope, executor.contract, request -> request);
-    run(executor);
+    run(executor.definition());
 
     operator().disableScope(scope, audit());
     operator().resolve(WorkFilter.byId(work), Evidence.applied("ch_18"), audit());
-    run(executor);
-    run(executor);
+    run(executor.definition());
+    run(executor.definition());
 
     assertThat(completions(work)).containsExactly("SUCCEEDED ch_18");
   }
@@ -185,14 +184,14 @@ class CompletionCallbackTest {
     UUID work = application.store.enqueue(executor.contract);
     remainingFailures.set(ALWAYS_FAIL);
 
-    run(executor);
+    run(executor.definition());
     int failed = calls.size();
     assertThat(failed).isPositive();
     assertThat(completions(work)).isEmpty();
     remainingFailures.set(0);
     rescheduleEvents("0");
-    run(executor);
-    run(executor);
+    run(executor.definition());
+    run(executor.definition());
 
     assertThat(calls).hasSize(failed + 1);
     assertThat(completions(work)).containsExactly("SUCCEEDED sent");
@@ -204,12 +203,12 @@ class CompletionCallbackTest {
         new RecordingExecutor(
             ProviderSafety.PROVIDER_KEYED, WorkExit.failedWithoutEffect("no_money"));
     UUID work = application.store.enqueue(executor.contract);
-    run(executor);
+    run(executor.definition());
 
     executor.exit = WorkExit.succeeded("sent");
     operator().retry(WorkFilter.byId(work), audit());
-    run(executor);
-    run(executor);
+    run(executor.definition());
+    run(executor.definition());
 
     assertThat(completions(work)).containsExactlyInAnyOrder("FAILED no_money", "SUCCEEDED sent");
   }
@@ -225,15 +224,15 @@ class CompletionCallbackTest {
             ProviderSafety.PROVIDER_KEYED, WorkExit.failedWithoutEffect("no_money"));
     UUID work = application.store.enqueue(executor.contract);
     remainingFailures.set(ALWAYS_FAIL);
-    run(executor);
+    run(executor.definition());
     remainingFailures.set(0);
     rescheduleEvents("1 day");
 
     executor.exit = WorkExit.succeeded("sent");
     operator().retry(WorkFilter.byId(work), audit());
-    run(executor);
+    run(executor.definition());
     rescheduleEvents("0");
-    run(executor);
+    run(executor.definition());
 
     assertThat(completions(work)).containsExactly("SUCCEEDED sent");
   }
@@ -256,10 +255,10 @@ class CompletionCallbackTest {
           }
         };
     UUID work = application.store.enqueue(executor.contract);
-    Background<RunResult> first = Background.start(() -> run(executor));
+    Background<RunResult> first = Background.start(() -> run(executor.definition()));
     entered.await();
 
-    assertThat(run(executor).stoppedBy()).isEmpty();
+    assertThat(run(executor.definition()).stoppedBy()).isEmpty();
 
     assertThat(calls).hasSize(1);
     proceed.countDown();
@@ -284,11 +283,11 @@ class CompletionCallbackTest {
     remainingFailures.set(ALWAYS_FAIL);
     enqueue(executor, request -> executor.contract.request("chained", "a note"));
 
-    run(executor);
+    run(executor.definition());
     remainingFailures.set(0);
     assertThat(application.queue().find(next, "after-chained")).isEmpty();
     rescheduleEvents("0");
-    run(executor);
+    run(executor.definition());
 
     assertThat(application.queue().find(next, "after-chained")).isPresent();
   }
@@ -299,7 +298,7 @@ class CompletionCallbackTest {
   }
 
   private static RunResult run(RecordingExecutor executor) {
-    return application.worker(executor).runOnce(100, Duration.ofMinutes(5));
+    return application.worker(executor.definition()).runOnce(100, Duration.ofMinutes(5));
   }
 
   private static WorkOperator operator() {

@@ -46,7 +46,8 @@ class DriverSettingsTest {
         application.attempt(
             queue,
             Application.contract(ProviderSafety.MANUAL_RESOLUTION),
-            work -> work.handOff(tx -> Application.record(tx, order)).thenSend(application::send));
+            work ->
+                work.handOff(tx -> Application.record(tx, order)).thenSend(application::succeed));
 
     assertThat(attempted.exit()).as(order).isEqualTo(WorkExit.succeeded("sent"));
   }

@@ -82,14 +82,14 @@ class ExceptionMappingTest {
 
   @Test
   void mostSpecificMapping_winsInAnExecutor() {
-    WorkExecutor<String, String> executor =
+    WorkDefinition<String, String> executor =
         Body.executor(
             newContract(),
             work ->
                 work.handOff(tx -> true)
                     .ifThrown(ProviderException.class, e -> WorkExit.rejected("broad"))
                     .ifThrown(ServerError.class, e -> WorkExit.ambiguous("specific"))
-                    .thenSend(key -> fail(new BadGateway())));
+                    .thenSend(key -> WorkExit.succeeded(fail(new BadGateway()))));
 
     assertThat(run(executor).effect()).isEqualTo(Effect.UNKNOWN);
   }
@@ -166,13 +166,13 @@ class ExceptionMappingTest {
   @ParameterizedTest
   @MethodSource("timeouts")
   void timeout_isAmbiguousWhateverAnExecutorOrAdapterMapsItTo(Exception timeout) {
-    WorkExecutor<String, String> executor =
+    WorkDefinition<String, String> executor =
         Body.executor(
             newContract(),
             work ->
                 work.handOff(tx -> true)
                     .ifThrown(timeout.getClass(), e -> WorkExit.retryBeforeEffect("x"))
-                    .thenSend(key -> fail(timeout)));
+                    .thenSend(key -> WorkExit.succeeded(fail(timeout))));
 
     assertThat(run(executor).effect()).isEqualTo(Effect.UNKNOWN);
     if (!(timeout instanceof ExecutionException)) { // a wrapper, which an adapter may map
@@ -216,11 +216,14 @@ class ExceptionMappingTest {
 
   @Test
   void declineThatIsReturned_isASuccessUnlessSubmitMapsIt() {
-    var sent = WorkDefinition.of(newContract()).alwaysAuthorized().send(work -> "Refused");
+    var sent =
+        WorkDefinition.of(newContract())
+            .alwaysAuthorized()
+            .send(work -> WorkExit.succeeded("Refused"));
     var submitted =
         WorkDefinition.of(newContract())
             .alwaysAuthorized()
-            .submit(work -> WorkExit.rejected("Refused"));
+            .send(work -> WorkExit.rejected("Refused"));
 
     assertThat(run(sent).effect()).isEqualTo(Effect.YES);
     assertThat(run(submitted).effect()).isEqualTo(Effect.NO);
@@ -237,7 +240,9 @@ class ExceptionMappingTest {
   }
 
   private static WorkDefinition<String, String> throwing(Exception thrown) {
-    return WorkDefinition.of(newContract()).alwaysAuthorized().send(work -> fail(thrown));
+    return WorkDefinition.of(newContract())
+        .alwaysAuthorized()
+        .send(work -> WorkExit.succeeded(fail(thrown)));
   }
 
   private static WorkDefinition<String, String> adapter(
@@ -247,14 +252,16 @@ class ExceptionMappingTest {
         .sendWith(
             new PlainCall<>(
                 (work, handoff) ->
-                    handoff.ifThrown(type, e -> exit).thenSend(key -> fail(thrown))));
+                    handoff
+                        .ifThrown(type, e -> exit)
+                        .thenSend(key -> WorkExit.succeeded(fail(thrown)))));
   }
 
   private static WorkContract<String, String> newContract() {
     return Store.testContract(ProviderSafety.MANUAL_RESOLUTION);
   }
 
-  private static Work<String, String> run(WorkExecutor<String, String> executor) {
+  private static Work<String, String> run(WorkDefinition<String, String> executor) {
     STORE.queue().enqueueAndCommit(executor.contract().request("order-1", "1999"));
     STORE.builder().register(executor).runOnce(1, Duration.ofMinutes(5));
     return STORE.queue().find(executor.contract(), "order-1").orElseThrow();

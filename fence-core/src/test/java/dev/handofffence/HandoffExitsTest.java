@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.fixture.Application;
 import dev.handofffence.fixture.Application.Attempted;
-import dev.handofffence.fixture.Application.Executor;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.Body;
 import java.io.IOException;
@@ -66,7 +65,7 @@ class HandoffExitsTest {
                         key -> {
                           assertThat(application.tables.isRecorded("prepared")).isTrue();
                           assertThat(key).isEqualTo(work.providerKey());
-                          return application.send(key);
+                          return WorkExit.succeeded(application.send(key));
                         }));
 
     assertThat(attempted.exit()).isEqualTo(WorkExit.succeeded("sent"));
@@ -80,7 +79,8 @@ class HandoffExitsTest {
         application.attempt(
             ProviderSafety.PROVIDER_KEYED,
             work ->
-                work.handOffWith(tx -> Optional.of("card 7")).thenSend((key, card) -> card + "!"));
+                work.handOffWith(tx -> Optional.of("card 7"))
+                    .thenSend((key, card) -> WorkExit.succeeded(card + "!")));
 
     assertThat(attempted.exit()).isEqualTo(WorkExit.succeeded("card 7!"));
   }
@@ -91,7 +91,8 @@ class HandoffExitsTest {
         application.attempt(
             ProviderSafety.PROVIDER_KEYED,
             work ->
-                work.handOff(tx -> !Application.record(tx, "denied")).thenSend(application::send));
+                work.handOff(tx -> !Application.record(tx, "denied"))
+                    .thenSend(application::succeed));
 
     assertThat(attempted.exit()).isEqualTo(WorkExit.failedWithoutEffect("denied"));
     assertThat(application.tables.isRecorded("denied")).isFalse();
@@ -106,7 +107,7 @@ class HandoffExitsTest {
             work ->
                 work.handOffWith(tx -> Optional.<String>empty())
                     .ifDenied(WorkExit.retryBeforeEffect("not_yet"))
-                    .thenSend(application::send));
+                    .thenSend(application::succeed));
 
     assertThat(attempted.exit()).isEqualTo(WorkExit.retryBeforeEffect("not_yet"));
     assertNotSent(attempted, "ready");
@@ -120,7 +121,7 @@ class HandoffExitsTest {
             work -> {
               application.store.expireLease(work.workId());
               return work.handOff(tx -> Application.record(tx, "refused"))
-                  .thenSend(application::send);
+                  .thenSend(application::succeed);
             });
 
     assertThat(attempted.exit()).isEqualTo(WorkExit.retryBeforeEffect("DUR105"));
@@ -135,7 +136,7 @@ class HandoffExitsTest {
             ProviderSafety.PROVIDER_KEYED,
             work -> {
               application.store.passDeadline(work.workId());
-              return work.handOff(tx -> true).thenSend(application::send);
+              return work.handOff(tx -> true).thenSend(application::succeed);
             });
 
     assertThat(attempted.exit()).isEqualTo(WorkExit.retryBeforeEffect("DUR123"));
@@ -156,7 +157,7 @@ class HandoffExitsTest {
                           cancelAndAwait(source, context.cancellation());
                           return Application.record(tx, "stopped");
                         })
-                    .thenSend(application::send));
+                    .thenSend(application::succeed));
 
     assertThat(exits).containsExactly(WorkExit.retryBeforeEffect("canceled"));
     assertThat(application.tables.isRecorded("stopped")).isFalse();
@@ -185,7 +186,7 @@ class HandoffExitsTest {
               token[0] = context.cancellation();
               return context
                   .handOff(tx -> Application.record(tx, "committed"))
-                  .thenSend(application::send);
+                  .thenSend(application::succeed);
             });
 
     assertThat(exits).containsExactly(WorkExit.retryBeforeEffect("canceled"));
@@ -204,7 +205,7 @@ class HandoffExitsTest {
                           Application.record(tx, "thrown");
                           throw new IllegalStateException("no such customer");
                         })
-                    .thenSend(application::send));
+                    .thenSend(application::succeed));
 
     assertThat(attempted.exit()).isEqualTo(WorkExit.retryBeforeEffect("handoff_failed"));
     assertThat(application.tables.isRecorded("thrown")).isFalse();
@@ -338,7 +339,7 @@ class HandoffExitsTest {
                                   key -> {
                                     sending.countDown();
                                     new CountDownLatch(1).await();
-                                    return "never";
+                                    return WorkExit.succeeded("never");
                                   });
                       assertThat(Thread.currentThread().isInterrupted()).isFalse();
                       return exit;
@@ -362,7 +363,8 @@ class HandoffExitsTest {
     return application.attempt(
         application.queue(transactions),
         Application.contract(ProviderSafety.MANUAL_RESOLUTION),
-        work -> work.handOff(tx -> Application.record(tx, work.key())).thenSend(application::send));
+        work ->
+            work.handOff(tx -> Application.record(tx, work.key())).thenSend(application::succeed));
   }
 
   /**
@@ -375,7 +377,7 @@ class HandoffExitsTest {
     application
         .worker(
             queue,
-            new Executor<>(
+            Application.definition(
                 contract,
                 context -> {
                   WorkExit<String> exit = body.run(context);

@@ -55,7 +55,7 @@ class HandoffRecordTest {
             .work();
     STORE.makeDue(id);
     APPLICATION
-        .worker(new Application.Executor<>(contract, HandoffRecordTest::send))
+        .worker(Application.definition(contract, HandoffRecordTest::send))
         .runOnce(1, TIMEOUT);
 
     assertThat(APPLICATION.sent).hasSize(1);
@@ -97,7 +97,7 @@ class HandoffRecordTest {
                           loseLease(work);
                           return states.add(STORE.state(work.workId()));
                         })
-                    .thenSend(APPLICATION::send));
+                    .thenSend(APPLICATION::succeed));
 
     assertThat(states).containsExactly("leased");
     assertThat(attempted.exit())
@@ -200,7 +200,7 @@ class HandoffRecordTest {
                     }
                     return !decision.equals("denied");
                   })
-              .thenSend(APPLICATION::send);
+              .thenSend(APPLICATION::succeed);
         });
 
     assertThat(events).containsExactly(expected.split(" ", -1));
@@ -226,7 +226,7 @@ class HandoffRecordTest {
   }
 
   private static WorkExit<String> send(WorkContext<String, String> work) {
-    return work.handOff(tx -> true).thenSend(APPLICATION::send);
+    return work.handOff(tx -> true).thenSend(APPLICATION::succeed);
   }
 
   private static void loseLease(WorkContext<?, ?> work) {
@@ -241,7 +241,7 @@ class HandoffRecordTest {
   private static void recover() {
     APPLICATION
         .worker(
-            new Application.Executor<>(
+            Application.definition(
                 Application.contract(MANUAL_RESOLUTION), HandoffRecordTest::send))
         .runOnce(1, TIMEOUT);
   }

@@ -49,7 +49,7 @@ class ManyWorkersTest {
             // How often a periodic poll competes with the notified worker depends on the machine's
             // speed, so only notifications wake these workers.
             .pollInterval(Duration.ofHours(1), Duration.ofHours(1))
-            .register(new Application.Executor<>(contract, work -> WorkExit.succeeded("sent")));
+            .register(Application.definition(contract, work -> WorkExit.succeeded("sent")));
     int opened = connections.opened();
     List<Worker> workers = Stream.generate(builder::start).limit(WORKERS).toList();
     try {

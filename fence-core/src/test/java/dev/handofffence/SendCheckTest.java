@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.handofffence.fixture.Application;
-import dev.handofffence.fixture.Application.Executor;
 import dev.handofffence.fixture.Body;
 import java.io.IOException;
 import java.time.Duration;
@@ -99,7 +98,7 @@ class SendCheckTest {
               stop,
               work -> {
                 if (isManaged) {
-                  return work.handOff(tx -> true).thenSubmit(key -> send.run(work));
+                  return work.handOff(tx -> true).thenSend(key -> send.run(work));
                 }
                 work.fence().requireCommitted(handOffInOwnTransaction(work));
                 return send.run(work);
@@ -143,7 +142,7 @@ class SendCheckTest {
             shutdown,
             work ->
                 work.handOff(tx -> true)
-                    .thenSubmit(
+                    .thenSend(
                         key -> {
                           answers.append(perform('P')).append(perform('P'));
                           return exit(exit);
@@ -201,7 +200,8 @@ class SendCheckTest {
     Body<String, String> body =
         work -> {
           if (isManaged) {
-            return work.handOff(tx -> true).thenSend(key -> String.valueOf(sent.add(key)));
+            return work.handOff(tx -> true)
+                .thenSend(key -> WorkExit.succeeded(String.valueOf(sent.add(key))));
           }
           HandoffResult handoff = handOffInOwnTransaction(work);
           outlastTheLimit();
@@ -214,7 +214,7 @@ class SendCheckTest {
     APPLICATION
         .worker(
             WorkQueue.builder(APPLICATION.store.runtime()).listener(stall).build(),
-            new Executor<>(contract.sendTimeLimit(SHORT_LIMIT), body))
+            Application.definition(contract.sendTimeLimit(SHORT_LIMIT), body))
         .runOnce(1, Duration.ofMinutes(5));
 
     assertThat(sent).isEmpty();
@@ -263,7 +263,7 @@ class SendCheckTest {
                 shutdown.cancel();
                 await().until(work.cancellation()::isCanceled);
               }
-              return work.handOff(tx -> false).thenSend(key -> "sent");
+              return work.handOff(tx -> false).thenSend(key -> WorkExit.succeeded("sent"));
             });
 
     assertThat(APPLICATION.store.state(job)).isEqualTo("suspended/manual_resolution");
@@ -284,7 +284,9 @@ class SendCheckTest {
                           () ->
                               work.handOff(tx -> true)
                                   .thenSend(
-                                      key -> String.valueOf(captured.add(SendCheck.current()))))
+                                      key ->
+                                          WorkExit.succeeded(
+                                              String.valueOf(captured.add(SendCheck.current())))))
                       .join();
               assertThatThrownBy(captured.get(1)::verify).isInstanceOf(SendRefusedException.class);
               captured.add(SendCheck.current());
@@ -319,7 +321,7 @@ class SendCheckTest {
       WorkContract<String, String> contract, CancellationSource stop, Body<String, String> body) {
     UUID job = APPLICATION.store.enqueue(contract);
     APPLICATION
-        .worker(new Executor<>(contract, body))
+        .worker(Application.definition(contract, body))
         .runOnce(1, Duration.ofMinutes(5), stop.token());
     return job;
   }

@@ -51,7 +51,7 @@ class SendRaceTest {
             work -> {
               run(competitor, work);
               return work.handOff(tx -> Application.record(tx, "charge"))
-                  .thenSend(application::send);
+                  .thenSend(application::succeed);
             });
 
     // The token can report a cancellation before the fence does.
@@ -81,7 +81,7 @@ class SendRaceTest {
                       Waits.untilBlockedBy(store.database, backendOf(tx));
                       return Application.record(tx, "charge");
                     })
-                .thenSend(application::send));
+                .thenSend(application::succeed));
 
     assertThat(sawLedgerRow.get(0).join()).isTrue();
   }
@@ -107,7 +107,7 @@ class SendRaceTest {
         };
     try {
       application
-          .worker(new Application.Executor<>(contract, recording))
+          .worker(Application.definition(contract, recording))
           .runOnce(1, Duration.ofMinutes(5));
     } catch (FenceException e) {
       assertThat(e.problem()).isEqualTo(Problem.EPOCH_MISMATCH); // a rotation stops the worker

@@ -3,7 +3,6 @@ package dev.handofffence;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.fixture.Application;
-import dev.handofffence.fixture.Application.Executor;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.TestRole;
 import dev.handofffence.operator.AuditInfo;
@@ -43,7 +42,7 @@ class SingleRoleTest {
     assertThat(
             Worker.builder(queue)
                 .register(
-                    new Executor<>(
+                    Application.definition(
                         contract,
                         work ->
                             work.handOff(tx -> true)
@@ -52,7 +51,7 @@ class SingleRoleTest {
                                       if (work.scope().equals("tenant-2")) {
                                         throw new IllegalStateException("no response");
                                       }
-                                      return "sent";
+                                      return WorkExit.succeeded("sent");
                                     })))
                 .runOnce(10, Duration.ofMinutes(5))
                 .attempts())
@@ -105,8 +104,10 @@ class SingleRoleTest {
               Worker.builder(WorkQueue.of(database.runtime()))
                   .dispatcher(database.dispatcher())
                   .register(
-                      new Executor<>(
-                          contract, work -> work.handOff(tx -> true).thenSend(key -> "sent")))
+                      Application.definition(
+                          contract,
+                          work ->
+                              work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded("sent"))))
                   .runOnce(10, Duration.ofMinutes(5))
                   .attempts())
           .isEqualTo(1);

@@ -50,7 +50,8 @@ class SmallPoolTest {
   void threads_holdAtMostOneConnectionAndNoneDuringSend() throws Exception {
     WorkQueue queue = WorkQueue.of(trackingPool);
     ChargeCard executor = new ChargeCard();
-    try (Worker worker = Worker.builder(queue).register(executor).concurrency(8).start()) {
+    try (Worker worker =
+        Worker.builder(queue).register(executor.definition()).concurrency(8).start()) {
       Awaitility.await().atMost(Duration.ofMinutes(5)).until(() -> worker.health().isHealthy());
       trackingPool.startChecking();
       DSLContext db = DSL.using(trackingPool, SQLDialect.POSTGRES);
@@ -73,9 +74,8 @@ class SmallPoolTest {
     private final List<String> sent = new CopyOnWriteArrayList<>();
     private final CountDownLatch completions = new CountDownLatch(ORDERS);
 
-    @Override
-    public WorkContract<String, String> contract() {
-      return contract;
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(contract).execute(this).onCompletion(this);
     }
 
     @Override
@@ -85,7 +85,7 @@ class SmallPoolTest {
               key -> {
                 trackingPool.requireNoConnection("a send");
                 sent.add(work.key());
-                return "sent";
+                return WorkExit.succeeded("sent");
               });
     }
 

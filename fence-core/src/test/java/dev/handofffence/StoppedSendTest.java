@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.fixture.Application;
-import dev.handofffence.fixture.Application.Executor;
 import dev.handofffence.fixture.ApplicationSchema;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.worker.Worker;
@@ -69,7 +68,7 @@ class StoppedSendTest {
             },
             context -> {
               context.cancellation().onCancel(stopped::countDown);
-              return context.handOff(tx -> true).thenSend(application::send);
+              return context.handOff(tx -> true).thenSend(application::succeed);
             });
 
     Worker running = worker.drainTimeout(Duration.ofMillis(1)).start();
@@ -78,7 +77,7 @@ class StoppedSendTest {
 
     assertThat(application.sent).isEmpty();
     assertThat(application.store.state(work)).isEqualTo("ready");
-    worker(() -> true, context -> context.handOff(tx -> true).thenSend(application::send))
+    worker(() -> true, context -> context.handOff(tx -> true).thenSend(application::succeed))
         .runOnce(1, Duration.ofMinutes(5));
     assertThat(application.sent).containsExactly(application.providerKey(work));
   }
@@ -98,12 +97,12 @@ class StoppedSendTest {
                         () ->
                             Objects.requireNonNull(attempt.get())
                                 .handOff(tx -> true)
-                                .thenSend(application::send))
+                                .thenSend(application::succeed))
                     .isInstanceOf(FenceException.class)
                     .hasMessageContaining("DUR125"),
             context -> {
               attempt.set(context);
-              return context.handOff(tx -> true).thenSend(application::send);
+              return context.handOff(tx -> true).thenSend(application::succeed);
             })
         .runOnce(1, Duration.ofMinutes(5));
 
@@ -125,11 +124,11 @@ class StoppedSendTest {
                 isFirstHandoff.getAndSet(false)
                     ? Objects.requireNonNull(attempt.get())
                         .handOff(tx -> true)
-                        .thenSend(application::send)
+                        .thenSend(application::succeed)
                     : "nothing to do",
             context -> {
               attempt.set(context);
-              return context.handOff(tx -> false).thenSend(application::send);
+              return context.handOff(tx -> false).thenSend(application::succeed);
             })
         .runOnce(1, Duration.ofMinutes(5));
 
@@ -172,7 +171,7 @@ class StoppedSendTest {
                       dirty.set(true);
                       return false;
                     })
-                .thenSend(application::send));
+                .thenSend(application::succeed));
 
     assertThat(application.tables.isMarked("late")).isFalse();
     assertThat(application.sent).isEmpty();
@@ -196,6 +195,6 @@ class StoppedSendTest {
         };
     WorkQueue queue =
         WorkQueue.builder(application.store.database.runtime()).listener(listener).build();
-    return application.worker(queue, new Executor<>(ONE_ATTEMPT, body));
+    return application.worker(queue, Application.definition(ONE_ATTEMPT, body));
   }
 }

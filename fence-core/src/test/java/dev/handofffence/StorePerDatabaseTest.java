@@ -21,7 +21,8 @@ import org.junit.jupiter.api.Test;
 class StorePerDatabaseTest {
 
   private static final WorkContract<String, String> CHARGE =
-      WorkContract.of("charge", String.class, String.class, ProviderSafety.PROVIDER_KEYED);
+      WorkContract.of("charge", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
+          .idempotencyWindow(Duration.ofHours(24));
 
   private final ChargeCard executor = new ChargeCard();
   @AutoClose private final Shard east = new Shard(executor);
@@ -56,7 +57,7 @@ class StorePerDatabaseTest {
 
     Shard(ChargeCard executor) {
       db.execute("CREATE TABLE orders (id text PRIMARY KEY, paid boolean)");
-      worker = Worker.builder(queue).register(executor).start();
+      worker = Worker.builder(queue).register(executor.definition()).start();
     }
 
     void placeOrder(WorkQueue target, String id) {
@@ -82,9 +83,8 @@ class StorePerDatabaseTest {
       implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
     final Queue<String> charges = new ConcurrentLinkedQueue<>();
 
-    @Override
-    public WorkContract<String, String> contract() {
-      return CHARGE;
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(CHARGE).execute(this).onCompletion(this);
     }
 
     @Override
@@ -96,7 +96,7 @@ class StorePerDatabaseTest {
           .thenSend(
               key -> {
                 charges.add(work.payload());
-                return "charged";
+                return WorkExit.succeeded("charged");
               });
     }
 

@@ -121,7 +121,9 @@ class SynchronousReplicationTest {
             ? WorkQueue.builder(DATABASE).transactions(SQL::transactionResult).build()
             : WorkQueue.of(DATABASE),
         work -> {
-          exits.add(withoutStandby(() -> work.handOff(tx -> true).thenSend(this::send)));
+          exits.add(
+              withoutStandby(
+                  () -> work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded(send(key)))));
           return exits.get(0);
         });
 
@@ -135,7 +137,7 @@ class SynchronousReplicationTest {
       requireStandby("present");
       run(
           WorkQueue.builder(DATABASE).transactions(SQL::transactionResult).build(),
-          work -> work.handOff(tx -> true).thenSend(this::send));
+          work -> work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded(send(key))));
       standby.promote();
 
       assertThat(sent).hasSize(1);
@@ -158,7 +160,7 @@ class SynchronousReplicationTest {
   }
 
   private void run(WorkQueue source, Body<String, String> body) {
-    Worker.builder(source).register(new Application.Executor<>(contract, body)).runOnce(1, TIMEOUT);
+    Worker.builder(source).register(Application.definition(contract, body)).runOnce(1, TIMEOUT);
   }
 
   /**

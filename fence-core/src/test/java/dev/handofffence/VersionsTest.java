@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.fixture.Application;
+import dev.handofffence.fixture.Declarations;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -58,9 +59,9 @@ class VersionsTest {
       this.contract = contract;
     }
 
-    @Override
-    public WorkContract<P, String> contract() {
-      return contract;
+    WorkDefinition<P, String> definition() {
+      return Declarations.withReconciler(
+          WorkDefinition.of(contract).execute(this).onCompletion(this), this);
     }
 
     @Override
@@ -72,7 +73,7 @@ class VersionsTest {
                 if (dropsResponses) {
                   throw new IllegalStateException("no response");
                 }
-                return "sent";
+                return WorkExit.succeeded("sent");
               });
     }
 
@@ -93,7 +94,7 @@ class VersionsTest {
     RecordingExecutor<ChargeV2> worker = new RecordingExecutor<>(version2);
     application.queue().enqueueAndCommit(version1.request(name, new ChargeV1(100)));
 
-    run(worker);
+    run(worker.definition());
 
     assertThat(worker.sent).containsExactly(new ChargeV2(100, "EUR"));
     assertThat(worker.completions).containsExactly(new ChargeV2(100, "EUR"));
@@ -107,14 +108,14 @@ class VersionsTest {
     RecordingExecutor<ChargeV2> newWorker = new RecordingExecutor<>(version2);
     application.queue().enqueueAndCommit(version2.request(name, new ChargeV2(100, "USD")));
 
-    run(oldWorker);
+    run(oldWorker.definition());
     assertThat(application.queue().find(version2, name).orElseThrow().state())
         .isEqualTo(WorkState.READY);
     assertThatThrownBy(() -> application.queue().find(version1, name).orElseThrow().payload())
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("DUR109");
-    run(newWorker);
-    run(oldWorker);
+    run(newWorker.definition());
+    run(oldWorker.definition());
 
     assertThat(oldWorker.sent).isEmpty();
     assertThat(oldWorker.completions).isEmpty();
@@ -127,18 +128,18 @@ class VersionsTest {
     oldWorker.dropsResponses = true;
     RecordingExecutor<ChargeV2> newWorker = new RecordingExecutor<>(version2);
     application.queue().enqueueAndCommit(version1.request(name, new ChargeV1(100)));
-    application.worker(oldWorker).runOnce(1, Duration.ofMinutes(5));
+    application.worker(oldWorker.definition()).runOnce(1, Duration.ofMinutes(5));
 
     application.store.database.execute(
         "UPDATE durable.dispatch SET reconcile_at = clock_timestamp() WHERE reconcile_at IS NOT NULL");
-    run(newWorker);
+    run(newWorker.definition());
 
     assertThat(newWorker.sent).isEmpty();
     assertThat(newWorker.reconciled).containsExactly(new ChargeV2(100, "EUR"));
     assertThat(application.queue().find(version2, name).orElseThrow().result()).contains("found");
   }
 
-  private static void run(WorkExecutor<?, ?> executor) {
+  private static void run(WorkDefinition<?, ?> executor) {
     application.worker(executor).runOnce(100, Duration.ofMinutes(5));
   }
 }

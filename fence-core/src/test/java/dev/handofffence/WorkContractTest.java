@@ -18,6 +18,7 @@ class WorkContractTest {
 
   private static final WorkContract<Charge, String> VERSION_2 =
       WorkContract.of("charge-card", Charge.class, String.class, ProviderSafety.PROVIDER_KEYED)
+          .idempotencyWindow(Duration.ofHours(24))
           .version(2);
 
   private static final WorkContract<Charge, String> UPGRADED =
@@ -37,6 +38,7 @@ class WorkContractTest {
   void upgrade_decodesOldPayloads() throws Exception {
     byte[] old =
         WorkContract.of("charge-card", OldCharge.class, String.class, ProviderSafety.PROVIDER_KEYED)
+            .idempotencyWindow(Duration.ofHours(24))
             .payloadCodec()
             .encode(new OldCharge("4711", 1999));
 
@@ -80,6 +82,7 @@ class WorkContractTest {
   void upgrade_mayBeFromANewerVersion() throws Exception {
     WorkContract<OldCharge, String> rolledBack =
         WorkContract.of("charge-card", OldCharge.class, String.class, ProviderSafety.PROVIDER_KEYED)
+            .idempotencyWindow(Duration.ofHours(24))
             .upgrade(
                 2, Charge.class, charge -> new OldCharge(charge.card(), charge.amount().cents()));
     byte[] newer = VERSION_2.payloadCodec().encode(new Charge("4711", new Amount(1999, "EUR")));

@@ -51,9 +51,9 @@ class WorkDefinitionTest {
         run(
             define(safety)
                 .authorize((tx, work) -> work.key().equals("order-1"))
-                .send(this::charge)
+                .send(work -> WorkExit.succeeded(charge(work)))
                 .onCompletion((tx, work) -> completions.add(work.effect()))
-                .withReference(id -> "ref_" + id));
+                .reference(id -> "ref_" + id));
 
     assertThat(sent).containsExactly(job.providerKey());
     assertThat(job.result()).contains("ch_1");
@@ -63,11 +63,17 @@ class WorkDefinitionTest {
 
   @Test
   void deniedJob_isNotSent() {
-    var definition = define(PROVIDER_KEYED).authorize((tx, work) -> false).send(this::charge);
+    var definition =
+        define(PROVIDER_KEYED)
+            .authorize((tx, work) -> false)
+            .send(work -> WorkExit.succeeded(charge(work)));
     definition.ifDenied(WorkExit.failedWithoutEffect("of_a_copy"));
     assertThat(run(definition).code()).contains("denied");
 
-    var custom = define(PROVIDER_KEYED).authorize((tx, work) -> false).send(this::charge);
+    var custom =
+        define(PROVIDER_KEYED)
+            .authorize((tx, work) -> false)
+            .send(work -> WorkExit.succeeded(charge(work)));
     assertThat(run(custom.ifDenied(WorkExit.failedWithoutEffect("revoked"))).code())
         .contains("revoked");
     assertThat(sent).isEmpty();
@@ -78,7 +84,7 @@ class WorkDefinitionTest {
     var definition =
         define(PROVIDER_KEYED)
             .alwaysAuthorized()
-            .submit(work -> WorkExit.pending("op_1", Duration.ofDays(1)));
+            .send(work -> WorkExit.pending("op_1", Duration.ofDays(1)));
 
     assertThat(run(definition).state()).isEqualTo(WorkState.PENDING);
   }
@@ -88,7 +94,10 @@ class WorkDefinitionTest {
   void ambiguousJob_isReconciled(boolean replacesReconciler, String result) {
     var definition = define(RECONCILE_BEFORE_RETRY).alwaysAuthorized().sendWith(new LosesReplies());
     if (replacesReconciler) {
-      definition = definition.reconcile((work, token) -> Evidence.applied("of_the_application"));
+      definition =
+          definition.reconcile(
+              LookupDelay.atMost(Duration.ofMinutes(5)),
+              (work, token) -> Evidence.applied("of_the_application"));
     }
     definition = definition.onCompletion((tx, work) -> completions.add(work.effect()));
     Work<String, String> job = run(definition);
@@ -103,7 +112,8 @@ class WorkDefinitionTest {
 
   @Test
   void definitionWithoutOptionalParts_hasNoneOfThem() {
-    var definition = define(PROVIDER_KEYED).alwaysAuthorized().send(this::charge);
+    var definition =
+        define(PROVIDER_KEYED).alwaysAuthorized().send(work -> WorkExit.succeeded(charge(work)));
 
     assertThat(WorkReconciler.of(definition)).isEmpty();
     assertThat(WorkCompletionHandler.of(definition)).isEmpty();
@@ -111,11 +121,19 @@ class WorkDefinitionTest {
 
   @Test
   void mistakes_areRefusedBeforeAJobRuns() {
-    var lookUp = define(RECONCILE_BEFORE_RETRY).alwaysAuthorized().send(this::charge);
-    var manual = define(MANUAL_RESOLUTION).alwaysAuthorized().send(this::charge);
+    var lookUp =
+        define(RECONCILE_BEFORE_RETRY)
+            .alwaysAuthorized()
+            .send(work -> WorkExit.succeeded(charge(work)));
+    var manual =
+        define(MANUAL_RESOLUTION).alwaysAuthorized().send(work -> WorkExit.succeeded(charge(work)));
 
     assertInvalid(() -> store.builder().register(lookUp), "has no reconciler");
-    assertInvalid(() -> manual.reconcile((work, token) -> Evidence.unknown()), "would never run");
+    assertInvalid(
+        () ->
+            manual.reconcile(
+                LookupDelay.atMost(Duration.ofMinutes(5)), (work, token) -> Evidence.unknown()),
+        "would never run");
     assertInvalid(
         () -> manual.ifThrown(IOException.class, e -> WorkExit.rejected("io")), "too broad");
     assertInvalid(
@@ -130,14 +148,14 @@ class WorkDefinitionTest {
         ".alwaysAuthorized().send(work -> \"\") | true",
         ".send(work -> \"\")                    | false",
         ".alwaysAuthorized()                    | false",
-        ".alwaysAuthorized().send(work -> 1)    | false"
+        ".alwaysAuthorized().send(work -> WorkExit.succeeded(1))    | false"
       })
   void incompleteDefinition_doesNotCompile(String steps, boolean compiles, @TempDir Path classes) {
     String source =
         """
         import dev.handofffence.*;
         class Jobs {
-          WorkExecutor<?, ?> define(WorkContract<String, String> contract) {
+          WorkDefinition<?, ?> define(WorkContract<String, String> contract) {
             return WorkDefinition.of(contract)%s;
           }
         }
@@ -161,7 +179,7 @@ class WorkDefinitionTest {
         WorkContract<String, String> contract,
         WorkContext<String, String> work,
         Handoff<Void, String> handoff) {
-      return handoff.thenSubmit(key -> WorkExit.ambiguous("lost"));
+      return handoff.thenSend(key -> WorkExit.ambiguous("lost"));
     }
 
     @Override

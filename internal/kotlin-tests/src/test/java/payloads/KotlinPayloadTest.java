@@ -8,6 +8,7 @@ import dev.handofffence.PayloadCodec;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
@@ -111,7 +112,7 @@ class KotlinPayloadTest {
     assertThat(queue.enqueueAndCommit(request).isDuplicate()).isTrue();
 
     Charge executor = new Charge(contract(WithNote.class), new CopyOnWriteArrayList<>());
-    Worker.builder(queue).register(executor).runOnce(1, Duration.ofMinutes(5));
+    Worker.builder(queue).register(executor.definition()).runOnce(1, Duration.ofMinutes(5));
     assertThat(executor.sent()).containsExactly(repeated);
   }
 
@@ -120,12 +121,17 @@ class KotlinPayloadTest {
 
     @Override
     public WorkExit<Boolean> execute(WorkContext<WithNote, Boolean> work) {
-      return work.handOff(tx -> true).thenSend(key -> sent.add(work.payload()));
+      return work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded(sent.add(work.payload())));
+    }
+
+    WorkDefinition<WithNote, Boolean> definition() {
+      return WorkDefinition.of(contract).execute(this);
     }
   }
 
   private static <P> WorkContract<P, Boolean> contract(Class<P> type) {
-    return WorkContract.of("charge-card", type, Boolean.class, ProviderSafety.PROVIDER_KEYED);
+    return WorkContract.of("charge-card", type, Boolean.class, ProviderSafety.PROVIDER_KEYED)
+        .idempotencyWindow(Duration.ofHours(24));
   }
 
   private static <P> P decode(Class<P> type, String json) throws Exception {

@@ -5,9 +5,11 @@ import dev.handofffence.Work;
 import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import jakarta.inject.Singleton;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -21,7 +23,8 @@ import org.jooq.DSLContext;
 class ChargeCard implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
 
   static final WorkContract<String, String> CONTRACT =
-      WorkContract.of("charge-card", String.class, String.class, ProviderSafety.PROVIDER_KEYED);
+      WorkContract.of("charge-card", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
+          .idempotencyWindow(Duration.ofHours(24));
 
   final Map<String, Predicate<DSLContext>> handoffs = new ConcurrentHashMap<>();
   final Map<String, Consumer<DSLContext>> completions = new ConcurrentHashMap<>();
@@ -29,9 +32,8 @@ class ChargeCard implements WorkExecutor<String, String>, WorkCompletionHandler<
   /** The provider's ledger: one purchase ID for each call. */
   final List<String> charged = new CopyOnWriteArrayList<>();
 
-  @Override
-  public WorkContract<String, String> contract() {
-    return CONTRACT;
+  WorkDefinition<String, String> definition() {
+    return WorkDefinition.of(CONTRACT).execute(this).onCompletion(this);
   }
 
   @Override
@@ -40,7 +42,7 @@ class ChargeCard implements WorkExecutor<String, String>, WorkCompletionHandler<
         .thenSend(
             key -> {
               charged.add(work.payload());
-              return "ch_" + key;
+              return WorkExit.succeeded("ch_" + key);
             });
   }
 

@@ -8,6 +8,7 @@ import dev.handofffence.Work;
 import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
@@ -187,7 +188,7 @@ class QuarkusJtaTest {
             });
     queue.enqueueAndCommit(refund.contract().request(id, id));
     Worker.Builder impatient =
-        Worker.builder(queue).register(refund).stallThreshold(Duration.ofSeconds(2));
+        Worker.builder(queue).register(refund.definition()).stallThreshold(Duration.ofSeconds(2));
 
     try {
       until(
@@ -206,9 +207,11 @@ class QuarkusJtaTest {
   private record Refund(Consumer<DSLContext> callback)
       implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
 
-    @Override
-    public WorkContract<String, String> contract() {
-      return WorkContract.of("refund", String.class, String.class, ProviderSafety.IDEMPOTENT);
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(
+              WorkContract.of("refund", String.class, String.class, ProviderSafety.IDEMPOTENT))
+          .execute(this)
+          .onCompletion(this);
     }
 
     @Override
@@ -308,7 +311,7 @@ class QuarkusJtaTest {
     Logger logger = Logger.getLogger("dev.handofffence");
     logger.addHandler(handler);
     try {
-      Worker.builder(queue).register(new Refund(tx -> {})).start().close();
+      Worker.builder(queue).register(new Refund(tx -> {}).definition()).start().close();
       return String.join("\n", messages);
     } finally {
       logger.removeHandler(handler);

@@ -10,8 +10,10 @@ import dev.handofffence.Work;
 import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
+import java.time.Duration;
 import org.jooq.DSLContext;
 
 /** Charges the card for an order and records the result on the order. */
@@ -19,11 +21,11 @@ record ChargeCard(PaymentProvider provider)
     implements WorkExecutor<Charge, String>, WorkCompletionHandler<Charge, String> {
 
   static final WorkContract<Charge, String> CONTRACT =
-      WorkContract.of("charge-card", Charge.class, String.class, PROVIDER_KEYED);
+      WorkContract.of("charge-card", Charge.class, String.class, PROVIDER_KEYED)
+          .idempotencyWindow(Duration.ofHours(24));
 
-  @Override
-  public WorkContract<Charge, String> contract() {
-    return CONTRACT;
+  WorkDefinition<Charge, String> definition() {
+    return WorkDefinition.of(CONTRACT).execute(this).onCompletion(this);
   }
 
   @Override
@@ -31,8 +33,8 @@ record ChargeCard(PaymentProvider provider)
     return work.handOff(tx -> mayCharge(tx, work.payload().customerId()))
         .ifDenied(failedWithoutEffect("not_authorized"))
         .ifThrown(CardDeclined.class, e -> rejected("card_declined"))
-        .withReference(chargeId -> chargeId)
-        .thenSend(key -> provider.charge(key, work.payload()));
+        .reference(chargeId -> chargeId)
+        .thenSend(key -> WorkExit.succeeded(provider.charge(key, work.payload())));
   }
 
   /**

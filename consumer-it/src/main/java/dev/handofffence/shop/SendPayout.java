@@ -15,9 +15,11 @@ import dev.handofffence.OperationResult;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.concurrent.CancellationException;
 import org.jooq.DSLContext;
 
@@ -28,13 +30,13 @@ import org.jooq.DSLContext;
 record SendPayout(DSLContext dsl, PayoutProvider provider) implements WorkExecutor<Payout, String> {
 
   static final WorkContract<Payout, String> CONTRACT =
-      WorkContract.of("send-payout", Payout.class, String.class, PROVIDER_KEYED);
+      WorkContract.of("send-payout", Payout.class, String.class, PROVIDER_KEYED)
+          .idempotencyWindow(Duration.ofHours(24));
 
   private static final System.Logger LOG = System.getLogger(SendPayout.class.getName());
 
-  @Override
-  public WorkContract<Payout, String> contract() {
-    return CONTRACT;
+  WorkDefinition<Payout, String> definition() {
+    return WorkDefinition.of(CONTRACT).execute(this);
   }
 
   @Override

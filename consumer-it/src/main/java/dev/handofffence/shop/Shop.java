@@ -18,6 +18,8 @@ final class Shop {
   }
 
   static Worker start(DataSource database, PaymentProvider provider) {
-    return Worker.builder(WorkQueue.of(database)).register(new ChargeCard(provider)).start();
+    return Worker.builder(WorkQueue.of(database))
+        .register(new ChargeCard(provider).definition())
+        .start();
   }
 }

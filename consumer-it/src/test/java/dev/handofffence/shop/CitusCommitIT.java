@@ -70,7 +70,7 @@ class CitusCommitIT {
         shop.onAttempt(
             work ->
                 work.handOff(tx -> true)
-                    .thenSubmit(id -> WorkExit.pending("ch_1", Duration.ofHours(1)))));
+                    .thenSend(id -> WorkExit.pending("ch_1", Duration.ofHours(1)))));
 
     assertAtomic(
         queue ->

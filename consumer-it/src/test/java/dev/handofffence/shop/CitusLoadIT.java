@@ -9,6 +9,7 @@ import dev.handofffence.FenceException;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
@@ -181,15 +182,14 @@ class CitusLoadIT {
     return Worker.builder(queue)
         .dispatcher(shop.dataSource("dispatcher"))
         .concurrency(4)
-        .register(charge, new SendReceipt(receipts))
+        .register(charge, new SendReceipt(receipts).definition())
         .start();
   }
 
   private record SendReceipt(Queue<UUID> sent) implements WorkExecutor<Charge, String> {
 
-    @Override
-    public WorkContract<Charge, String> contract() {
-      return RECEIPT;
+    WorkDefinition<Charge, String> definition() {
+      return WorkDefinition.of(RECEIPT).execute(this);
     }
 
     @Override
@@ -198,7 +198,7 @@ class CitusLoadIT {
           .thenSend(
               key -> {
                 sent.add(work.payload().orderId());
-                return "sent";
+                return WorkExit.succeeded("sent");
               });
     }
   }

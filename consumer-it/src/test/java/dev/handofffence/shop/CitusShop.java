@@ -5,7 +5,7 @@ import static dev.handofffence.testing.CitusNode.await;
 import dev.handofffence.Work;
 import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
-import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
@@ -129,7 +129,7 @@ final class CitusShop implements AutoCloseable {
   }
 
   /** Makes all ready jobs and all completion events due, and then runs a worker once. */
-  void runOnce(WorkExecutor<?, ?> executor) {
+  void runOnce(WorkDefinition<?, ?> executor) {
     skipBackoff();
     Worker.builder(queue())
         .dispatcher(dataSource("dispatcher"))
@@ -146,27 +146,29 @@ final class CitusShop implements AutoCloseable {
    * Returns an executor that runs a hook in each completion callback, before {@link
    * ChargeCard#onCompletion} updates the order.
    */
-  WorkExecutor<Charge, String> onCompletion(WorkCompletionHandler<Charge, String> hook) {
+  WorkDefinition<Charge, String> onCompletion(WorkCompletionHandler<Charge, String> hook) {
     return new Executor(
-        chargeCard::execute,
-        (tx, work) -> {
-          hook.onCompletion(tx, work);
-          chargeCard.onCompletion(tx, work);
-        });
+            chargeCard::execute,
+            (tx, work) -> {
+              hook.onCompletion(tx, work);
+              chargeCard.onCompletion(tx, work);
+            })
+        .definition();
   }
 
   /** Returns an executor that runs the given function instead of {@link ChargeCard#execute}. */
-  WorkExecutor<Charge, String> onAttempt(
+  WorkDefinition<Charge, String> onAttempt(
       Function<WorkContext<Charge, String>, WorkExit<String>> attempt) {
-    return new Executor(attempt, chargeCard);
+    return new Executor(attempt, chargeCard).definition();
   }
 
   /** Returns an executor that uses the given handoff callback instead of the shop's. */
-  WorkExecutor<Charge, String> onHandoff(WorkContext.Callback callback) {
+  WorkDefinition<Charge, String> onHandoff(WorkContext.Callback callback) {
     return onAttempt(
         work ->
             work.handOff(callback)
-                .thenSend(key -> chargeCard.provider().charge(key, work.payload())));
+                .thenSend(
+                    key -> WorkExit.succeeded(chargeCard.provider().charge(key, work.payload()))));
   }
 
   private record Executor(
@@ -174,9 +176,8 @@ final class CitusShop implements AutoCloseable {
       WorkCompletionHandler<Charge, String> handler)
       implements WorkExecutor<Charge, String>, WorkCompletionHandler<Charge, String> {
 
-    @Override
-    public WorkContract<Charge, String> contract() {
-      return ChargeCard.CONTRACT;
+    WorkDefinition<Charge, String> definition() {
+      return WorkDefinition.of(ChargeCard.CONTRACT).execute(this).onCompletion(this);
     }
 
     @Override

@@ -17,7 +17,7 @@ class FailureModesTest {
   void everyFailureMode_chargesAtMostOnce(TestWorker worker, DSLContext db) {
     db.execute("insert into customer values (?, true)", CUSTOMER_1);
     FakeProvider<String> bank = FakeProvider.returning(() -> "ch_1");
-    worker.register(new ChargeCard((key, charge) -> bank.call(key)));
+    worker.register(new ChargeCard((key, charge) -> bank.call(key)).definition());
 
     worker.verifyFailureModes(
         () -> {

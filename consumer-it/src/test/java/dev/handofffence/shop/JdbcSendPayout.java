@@ -11,7 +11,7 @@ import dev.handofffence.HandoffFence;
 import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
 import dev.handofffence.WorkContext;
-import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import java.io.IOException;
@@ -30,9 +30,8 @@ record JdbcSendPayout(DataSource dataSource, PayoutProvider provider)
 
   private static final System.Logger LOG = System.getLogger(JdbcSendPayout.class.getName());
 
-  @Override
-  public WorkContract<Payout, String> contract() {
-    return SendPayout.CONTRACT;
+  WorkDefinition<Payout, String> definition() {
+    return WorkDefinition.of(SendPayout.CONTRACT).execute(this);
   }
 
   @Override

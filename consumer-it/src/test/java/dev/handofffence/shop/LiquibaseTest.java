@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
 import dev.handofffence.store.WorkStore;
@@ -15,6 +16,7 @@ import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
@@ -68,10 +70,15 @@ class LiquibaseTest {
             .getValues(0, String.class);
     assertThat(applied).isEqualTo(versions());
     assertThat(WorkStore.of(dataSource).check()).isEmpty();
-    var ping = WorkContract.of("ping", String.class, String.class, ProviderSafety.PROVIDER_KEYED);
+    var ping =
+        WorkContract.of("ping", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
+            .idempotencyWindow(Duration.ofHours(24));
     TestWorker worker =
         TestWorker.on(WorkQueue.of(dataSource), dataSource)
-            .register(WorkDefinition.of(ping).alwaysAuthorized().send(work -> "pong"));
+            .register(
+                WorkDefinition.of(ping)
+                    .alwaysAuthorized()
+                    .send(work -> WorkExit.succeeded("pong")));
     assertThat(worker.run(ping.request("1", "a note")).state()).isEqualTo(WorkState.SUCCEEDED);
     assertThat(WorkStore.of(dataSource).deploy().check()).isEmpty();
   }

@@ -3,7 +3,7 @@ package dev.handofffence.shop;
 import dev.handofffence.Work;
 import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
-import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import org.jooq.DSLContext;
@@ -17,9 +17,8 @@ import org.jooq.DSLContext;
 record PausingExecutor(ChargeCard executor, Runnable before, Runnable after)
     implements WorkExecutor<Charge, String>, WorkCompletionHandler<Charge, String> {
 
-  @Override
-  public WorkContract<Charge, String> contract() {
-    return executor.contract();
+  WorkDefinition<Charge, String> definition() {
+    return WorkDefinition.of(executor.contract()).execute(this).onCompletion(this);
   }
 
   @Override

@@ -3,7 +3,7 @@ package dev.handofffence.shop;
 import static dev.handofffence.shop.db.Tables.PAYOUT_AUTHORITY;
 import static dev.handofffence.shop.db.Tables.PAYOUT_LEDGER;
 
-import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.store.DatabaseRoles;
 import dev.handofffence.store.WorkStore;
@@ -91,7 +91,7 @@ record PayoutDatabase(String name) implements AutoCloseable {
   }
 
   /** Runs one attempt on a real worker with the restricted roles. */
-  void runOnce(WorkExecutor<Payout, String> executor) {
+  void runOnce(WorkDefinition<Payout, String> executor) {
     Worker.builder(WorkQueue.of(as(RUNTIME)))
         .dispatcher(as(DISPATCHER))
         .register(executor)

@@ -180,7 +180,9 @@ class PlainFlywayTest {
     WorkQueue queue = WorkQueue.of(dataSource);
     UUID order = new Orders(db, queue).create(1, 1999);
 
-    Worker.builder(queue).register(new ChargeCard(bank)).runOnce(100, Duration.ofMinutes(5));
+    Worker.builder(queue)
+        .register(new ChargeCard(bank).definition())
+        .runOnce(100, Duration.ofMinutes(5));
 
     assertThat(bank.calls()).isOne();
     assertThat(db.fetchValue(ORDERS.PAYMENT, ORDERS.ID.eq(order))).isEqualTo("YES");

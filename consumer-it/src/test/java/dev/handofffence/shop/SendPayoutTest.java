@@ -17,7 +17,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.CancellationSource;
 import dev.handofffence.Work;
-import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.AuditInfo;
@@ -197,11 +197,11 @@ class SendPayoutTest {
             });
   }
 
-  private WorkExecutor<Payout, String> executor(Api api) {
+  private WorkDefinition<Payout, String> executor(Api api) {
     PayoutProvider client = (key, payout) -> provider.call(key);
     return switch (api) {
-      case JOOQ -> new SendPayout(database.runtime(), client);
-      case JDBC -> new JdbcSendPayout(database.as(RUNTIME), client);
+      case JOOQ -> new SendPayout(database.runtime(), client).definition();
+      case JDBC -> new JdbcSendPayout(database.as(RUNTIME), client).definition();
     };
   }
 
@@ -260,7 +260,7 @@ class SendPayoutTest {
             Runtime.getRuntime().halt(CRASH_EXIT_CODE);
             throw new AssertionError("unreachable");
           };
-      database.runOnce(new SendPayout(database.runtime(), crash));
+      database.runOnce(new SendPayout(database.runtime(), crash).definition());
     }
   }
 }

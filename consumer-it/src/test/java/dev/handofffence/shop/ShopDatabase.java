@@ -80,7 +80,9 @@ final class ShopDatabase implements AutoCloseable {
 
   /** Runs due jobs and completion callbacks. */
   void runOnce(PaymentProvider provider) {
-    Worker.builder(queue).register(new ChargeCard(provider)).runOnce(100, Duration.ofMinutes(5));
+    Worker.builder(queue)
+        .register(new ChargeCard(provider).definition())
+        .runOnce(100, Duration.ofMinutes(5));
   }
 
   /**

@@ -31,7 +31,9 @@ class SmallPoolTest {
       Worker.Builder builder =
           Worker.builder(WorkQueue.of(pool))
               .register(
-                  new PausingExecutor(new ChargeCard(provider), pool::watchThisThread, () -> {}))
+                  new PausingExecutor(
+                          new ChargeCard(provider).definition(), pool::watchThisThread, () -> {})
+                      .definition())
               .concurrency(8);
       try (Worker worker = builder.start()) {
         for (int order = 0; order < ORDERS; order++) {

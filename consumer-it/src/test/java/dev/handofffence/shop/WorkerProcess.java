@@ -152,9 +152,10 @@ final class WorkerProcess implements AutoCloseable {
             WorkQueue.builder(dataSource).transactions(new PausingRunner(db, pausePoint)).build())
         .register(
             new PausingExecutor(
-                new ChargeCard(provider),
-                () -> pauseIfAt(Point.CLAIMED, pausePoint),
-                () -> pauseIfAt(Point.OUTCOME_NOT_RECORDED, pausePoint)))
+                    new ChargeCard(provider).definition(),
+                    () -> pauseIfAt(Point.CLAIMED, pausePoint),
+                    () -> pauseIfAt(Point.OUTCOME_NOT_RECORDED, pausePoint))
+                .definition())
         .runOnce(1, Duration.ofMinutes(5));
     System.out.println("done");
   }

@@ -7,8 +7,10 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
+import dev.handofffence.fixture.Declarations;
 import dev.handofffence.fixture.Ledger;
 import dev.handofffence.fixture.ProviderClient;
 import java.sql.Connection;
@@ -33,8 +35,12 @@ record BreakpointExecutor(
    * JVM.
    */
   static WorkContract<String, String> testContract(ProviderSafety safety) {
-    return WorkContract.of(
-            "emails." + safety.name().toLowerCase(Locale.ROOT), String.class, String.class, safety)
+    return Declarations.withWindow(
+            WorkContract.of(
+                "emails." + safety.name().toLowerCase(Locale.ROOT),
+                String.class,
+                String.class,
+                safety))
         .retryPolicy(
             RetryPolicy.maxAttempts(5).backoff(Duration.ofMillis(1), Duration.ofMillis(1)));
   }
@@ -82,5 +88,9 @@ record BreakpointExecutor(
             (connection, token) ->
                 Ledger.prepare(connection, work, provider.worker(work), contract.providerSafety()),
             CancellationToken.none());
+  }
+
+  WorkDefinition<String, String> definition() {
+    return WorkDefinition.of(contract).execute(this);
   }
 }

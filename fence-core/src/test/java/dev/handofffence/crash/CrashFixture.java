@@ -106,10 +106,11 @@ final class CrashFixture implements AutoCloseable {
                 .map(
                     safety ->
                         new BreakpointExecutor(
-                            BreakpointExecutor.testContract(safety),
-                            runtime,
-                            provider,
-                            breakpoints))
+                                BreakpointExecutor.testContract(safety),
+                                runtime,
+                                provider,
+                                breakpoints)
+                            .definition())
                 .toArray(BreakpointExecutor[]::new));
   }
 

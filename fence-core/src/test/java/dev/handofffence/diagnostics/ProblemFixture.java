@@ -17,6 +17,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.Schedule;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
@@ -212,7 +213,7 @@ final class ProblemFixture implements AutoCloseable {
     UUID work = enqueue();
     runOnce(
         attempt -> {
-          attempt.handOff(tx -> true).thenSend(key -> "sent");
+          attempt.handOff(tx -> true).thenSend(key -> WorkExit.succeeded("sent"));
           return WorkExit.failedWithoutEffect("bookkeeping");
         });
     return byCode(operator().list(jobFilter(SCOPE, work), 1).get(0).attemptCode().orElseThrow());
@@ -353,7 +354,7 @@ final class ProblemFixture implements AutoCloseable {
   Problem successWithoutAHandoff() {
     WorkContract<String, String> keyed = Store.testContract(ProviderSafety.PROVIDER_KEYED);
     queue().enqueueAndCommit(keyed.request("c", "a note"));
-    worker(new WithoutHandoff(keyed)).runOnce(1, Duration.ofMinutes(5));
+    worker(new WithoutHandoff(keyed).definition()).runOnce(1, Duration.ofMinutes(5));
     return byCode(queue().find(keyed, "c").orElseThrow().code().orElseThrow());
   }
 
@@ -368,13 +369,17 @@ final class ProblemFixture implements AutoCloseable {
     public WorkExit<String> execute(WorkContext<String, String> work) {
       return WorkExit.succeeded("sent");
     }
+
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(contract).execute(this);
+    }
   }
 
   Problem secondHandoffOfAnAttempt() {
     return thrownInAnAttempt(
         work -> {
-          work.handOff(tx -> true).thenSend(key -> "sent");
-          work.handOff(tx -> true).thenSend(key -> "sent again");
+          work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded("sent"));
+          work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded("sent again"));
         });
   }
 
@@ -558,7 +563,7 @@ final class ProblemFixture implements AutoCloseable {
         .scope(SCOPE);
   }
 
-  private Worker.Builder worker(WorkExecutor<?, ?> executor) {
+  private Worker.Builder worker(WorkDefinition<?, ?> executor) {
     return Worker.builder(
             WorkQueue.builder(database.pool(DurableDatabase.RUNTIME))
                 .epoch(database.epoch())

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Evidence;
+import dev.handofffence.LookupDelay;
 import dev.handofffence.Schedule;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
@@ -141,7 +142,7 @@ class EncryptedDumpTest {
   private WorkDefinition<String, String> executor() {
     return WorkDefinition.of(CHARGE)
         .authorize((tx, work) -> true)
-        .submit(
+        .send(
             work -> {
               seen.add("executor " + work.payload());
               if (work.key().endsWith("throws")) {
@@ -154,6 +155,7 @@ class EncryptedDumpTest {
                   : WorkExit.succeeded("hush-attempt-result", work.key());
             })
         .reconcile(
+            LookupDelay.atMost(Duration.ofMinutes(5)),
             (work, cancellation) -> {
               seen.add("reconciler " + work.payload());
               return Evidence.applied("hush-reconciler-result");

@@ -52,6 +52,7 @@ class EncryptionTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
   private static final WorkContract<String, String> CHARGE =
       WorkContract.of("charge", String.class, String.class, PROVIDER_KEYED)
+          .idempotencyWindow(Duration.ofHours(24))
           .retryPolicy(Store.SHORT_BACKOFF);
   private static final WorkRequest<String, String> ORDER = CHARGE.request("order-1", "card 4242");
 
@@ -281,7 +282,9 @@ class EncryptionTest {
   @ValueSource(strings = {"", "ff4846", "ff484650", "ff48465000", "ff4846450000000100aabb"})
   void bytesThatLookEncrypted_areReadBackUnchanged(String hex) {
     byte[] bytes = HexFormat.of().parseHex(hex);
-    var contract = WorkContract.of("bytes", byte[].class, byte[].class, PROVIDER_KEYED);
+    var contract =
+        WorkContract.of("bytes", byte[].class, byte[].class, PROVIDER_KEYED)
+            .idempotencyWindow(Duration.ofHours(24));
     WorkQueue queue = queue(keys.original());
     queue.enqueueAndCommit(contract.request("k", bytes));
     worker(queue)
@@ -321,8 +324,12 @@ class EncryptionTest {
             return new String(bytes, UTF_8).substring(36);
           }
         };
-    var custom = WorkContract.of("custom", salting, CHARGE.resultCodec(), PROVIDER_KEYED);
-    var json = WorkContract.of("json", Salted.class, String.class, PROVIDER_KEYED);
+    var custom =
+        WorkContract.of("custom", salting, CHARGE.resultCodec(), PROVIDER_KEYED)
+            .idempotencyWindow(Duration.ofHours(24));
+    var json =
+        WorkContract.of("json", Salted.class, String.class, PROVIDER_KEYED)
+            .idempotencyWindow(Duration.ofHours(24));
 
     assertThatThrownBy(() -> store.queue().enqueueAndCommit(custom.request("k", "a")))
         .hasMessageContainingAll("DUR100", "two ways");

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
+import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Application;
 import dev.handofffence.fixture.Waits;
@@ -45,8 +46,9 @@ class AwaitedWorkerTest {
             .drainTimeout(Duration.ofMillis(1))
             .stopTimeout(Duration.ofMillis(1))
             .register(
-                new Application.Executor<>(
-                    contract, work -> work.handOff(tx -> true).thenSend(key -> stall())))
+                Application.definition(
+                    contract,
+                    work -> work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded(stall()))))
             .start();
     // A slow machine may lose the first leases. The retry delay then has to pass.
     while (!sending.isDone()) {

@@ -88,7 +88,7 @@ class EvidenceWithoutAJobTest {
     shop.run(
         work ->
             work.handOff(tx -> true)
-                .thenSubmit(key -> WorkExit.pending(operation.reference, Duration.ofDays(14))));
+                .thenSend(key -> WorkExit.pending(operation.reference, Duration.ofDays(14))));
     shop.settle();
 
     assertThat(shop.effect(ORDER)).isEqualTo(effect);

@@ -96,7 +96,7 @@ class FeatureInteractionTest {
   @Test
   void lostClaim_isNotMistakenForTheNextClaimOfItsWorker() {
     Payment payment = new Payment(store, ProviderSafety.PROVIDER_KEYED);
-    Handoff.Send<WorkExit<String>> slowProvider =
+    Handoff.Send<String> slowProvider =
         key -> {
           loseClaim();
           // The worker interrupts this thread when it finds that its claim is gone. To keep the
@@ -124,7 +124,7 @@ class FeatureInteractionTest {
   @Test
   void lateOutcomeOfALostJob_doesNotMatchThePermitOfTheRepeatedJob() {
     Payment payment = new Payment(store, ProviderSafety.MANUAL_RESOLUTION);
-    Handoff.Send<WorkExit<String>> provider =
+    Handoff.Send<String> provider =
         key -> {
           if (payment.sends.get() > 1) {
             return WorkExit.ambiguous("timeout");

@@ -212,7 +212,7 @@ class NotFoundTest {
   void acceptedOperation_isNeverClosed() {
     shop.enqueue(ORDER);
     shop.run(
-        work -> work.handOff(tx -> true).thenSubmit(key -> WorkExit.pending("op_1", ofMinutes(1))));
+        work -> work.handOff(tx -> true).thenSend(key -> WorkExit.pending("op_1", ofMinutes(1))));
 
     shop.settle();
     runAfter(Duration.ofDays(30));

@@ -9,12 +9,14 @@ import dev.handofffence.Work;
 import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkReconciler;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.Declarations;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
@@ -82,7 +84,7 @@ final class Payment {
         .builder(runtime)
         .dispatcher(dispatcher)
         .name("billing-1")
-        .register(new Charge(body));
+        .register(new Charge(body).definition());
   }
 
   /**
@@ -94,14 +96,14 @@ final class Payment {
   }
 
   /** Skips the retry delay and runs an attempt. */
-  void attempt(Handoff.Send<WorkExit<String>> provider) {
+  void attempt(Handoff.Send<String> provider) {
     store.makeDue(id);
     run(work -> send(work, provider));
   }
 
-  WorkExit<String> send(WorkContext<String, String> work, Handoff.Send<WorkExit<String>> provider) {
+  WorkExit<String> send(WorkContext<String, String> work, Handoff.Send<String> provider) {
     return work.handOff(tx -> true)
-        .thenSubmit(
+        .thenSend(
             key -> {
               sends.incrementAndGet();
               return provider.send(key);
@@ -209,9 +211,9 @@ final class Payment {
       this.body = body;
     }
 
-    @Override
-    public WorkContract<String, String> contract() {
-      return contract;
+    WorkDefinition<String, String> definition() {
+      return Declarations.withReconciler(
+          WorkDefinition.of(contract).execute(this).onCompletion(this), this);
     }
 
     @Override

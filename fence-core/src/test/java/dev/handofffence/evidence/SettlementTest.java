@@ -163,7 +163,10 @@ class SettlementTest {
   @Test
   void successWithoutAReference_learnsIt_soThatALaterReportRevealsTheDuplicate() {
     shop.enqueue("order");
-    shop.run(work -> work.handOff(tx -> true).thenSend(key -> charge("order").reference));
+    shop.run(
+        work ->
+            work.handOff(tx -> true)
+                .thenSend(key -> WorkExit.succeeded(charge("order").reference)));
     assertThat(shop.reconcile(false, report("order")).agrees()).isTrue();
 
     assertThat(shop.reconcile(false, line(charge("order"))).duplicates()).hasSize(1);

@@ -17,6 +17,7 @@ import dev.handofffence.Work;
 import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
@@ -29,6 +30,7 @@ import dev.handofffence.fixture.Application;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.DatabaseClock;
+import dev.handofffence.fixture.Declarations;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
@@ -119,7 +121,7 @@ final class Shop implements AutoCloseable {
   /** Whether the executor of new workers has a completion callback. */
   boolean handlesCompletion = true;
 
-  /** Whether the executor calls {@code thenSend} instead of {@code thenSubmit}. */
+  /** Whether the executor calls {@code thenSend} instead of {@code thenSend}. */
   volatile boolean usesThenSend;
 
   /** Whether attempts and the reconciler report the reference of a success. */
@@ -155,7 +157,7 @@ final class Shop implements AutoCloseable {
   // Deployments
 
   static WorkContract<String, String> contract(ProviderSafety safety) {
-    return WorkContract.of(CONTRACT, String.class, String.class, safety);
+    return Declarations.withWindow(WorkContract.of(CONTRACT, String.class, String.class, safety));
   }
 
   /** Changes the contract of later calls and workers. The bank behaves as the contract declares. */
@@ -444,10 +446,10 @@ final class Shop implements AutoCloseable {
 
   /** Runs a worker whose executor is replaced by {@code body}. */
   void run(Body<String, String> body) {
-    run(new Application.Executor<>(deployed, body), 100);
+    run(Application.definition(deployed, body), 100);
   }
 
-  private void run(WorkExecutor<String, String> executor, int maxJobs) {
+  private void run(WorkDefinition<String, String> executor, int maxJobs) {
     tick();
     assertThat(worker(executor).runOnce(maxJobs, TIMEOUT).stoppedBy()).isEmpty();
   }
@@ -456,7 +458,7 @@ final class Shop implements AutoCloseable {
     return worker(executor(reconciles, () -> {})).start();
   }
 
-  private Worker.Builder worker(WorkExecutor<String, String> executor) {
+  private Worker.Builder worker(WorkDefinition<String, String> executor) {
     return store.builder().concurrency(1).register(executor);
   }
 
@@ -480,7 +482,7 @@ final class Shop implements AutoCloseable {
   Consumer<Reply> freezeInSend(String order) {
     CompletableFuture<Void> frozen = new CompletableFuture<>();
     CompletableFuture<Void> resumed = new CompletableFuture<>();
-    WorkExecutor<String, String> executor =
+    WorkDefinition<String, String> executor =
         executor(
             false,
             () -> {
@@ -570,13 +572,15 @@ final class Shop implements AutoCloseable {
 
   // Executors
 
-  private WorkExecutor<String, String> executor(boolean withReconciler, Runnable beforeSend) {
+  private WorkDefinition<String, String> executor(boolean withReconciler, Runnable beforeSend) {
     if (withReconciler) {
       return handlesCompletion
-          ? new ReconcilingNotifiedCharge(beforeSend)
-          : new ReconcilingCharge(beforeSend);
+          ? new ReconcilingNotifiedCharge(beforeSend).definition()
+          : new ReconcilingCharge(beforeSend).definition();
     }
-    return handlesCompletion ? new NotifiedCharge(beforeSend) : new Charge(beforeSend);
+    return handlesCompletion
+        ? new NotifiedCharge(beforeSend).definition()
+        : new Charge(beforeSend).definition();
   }
 
   private class Charge implements WorkExecutor<String, String> {
@@ -589,9 +593,8 @@ final class Shop implements AutoCloseable {
       this.beforeSend = beforeSend;
     }
 
-    @Override
-    public WorkContract<String, String> contract() {
-      return contract;
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(contract).execute(this);
     }
 
     @Override
@@ -611,9 +614,11 @@ final class Shop implements AutoCloseable {
                   Bank.UnavailableException.class, e -> WorkExit.retryBeforeEffect("provider_503"))
               .ifThrown(SocketTimeoutException.class, e -> WorkExit.ambiguous("timeout"));
       if (usesThenSend) {
-        return handoff.withReference(result -> result).thenSend(key -> send(work, key).reference);
+        return handoff
+            .reference(result -> result)
+            .thenSend(key -> WorkExit.succeeded(send(work, key).reference));
       }
-      return handoff.thenSubmit(
+      return handoff.thenSend(
           key -> {
             Operation operation = send(work, key);
             if (operation.status != Bank.Status.PAID) {
@@ -651,6 +656,11 @@ final class Shop implements AutoCloseable {
           work.state().name(),
           work.effect().name());
     }
+
+    @Override
+    WorkDefinition<String, String> definition() {
+      return super.definition().onCompletion(this);
+    }
   }
 
   private final class ReconcilingCharge extends Charge implements WorkReconciler<String, String> {
@@ -661,6 +671,11 @@ final class Shop implements AutoCloseable {
     @Override
     public Evidence<String> reconcile(Work<String, String> work, CancellationToken cancellation) {
       return lookUp(work);
+    }
+
+    @Override
+    WorkDefinition<String, String> definition() {
+      return Declarations.withReconciler(super.definition(), this);
     }
   }
 
@@ -673,6 +688,11 @@ final class Shop implements AutoCloseable {
     @Override
     public Evidence<String> reconcile(Work<String, String> work, CancellationToken cancellation) {
       return lookUp(work);
+    }
+
+    @Override
+    WorkDefinition<String, String> definition() {
+      return Declarations.withReconciler(super.definition(), this);
     }
   }
 

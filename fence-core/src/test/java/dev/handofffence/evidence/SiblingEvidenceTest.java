@@ -85,7 +85,7 @@ class SiblingEvidenceTest {
     shop.run(
         work ->
             work.handOff(tx -> true)
-                .thenSubmit(
+                .thenSend(
                     key -> {
                       bank.send(ORDER, key, Duration.ofDays(1));
                       return WorkExit.succeeded("receipt");

@@ -36,7 +36,7 @@ class SuccessInAnOldEpochTest {
                     job -> {
                       store.operator().cancel(WorkFilter.byId(id), AUDIT);
                       store.rotateEpoch();
-                      return "sent";
+                      return WorkExit.succeeded("sent");
                     }))
         .runOnce(1, Duration.ofMinutes(5));
     store.operator().disableScope(Store.SCOPE, AUDIT);

@@ -80,7 +80,9 @@ class WebhookMatchingTest {
   void successForAnotherContract_doesNotHoldUpTheJobWithItsProviderKey() {
     shop.enqueue(ORDER);
     Operation other = shop.bank.create("refund", shop.work(ORDER).providerKey(), Bank.Status.PAID);
-    shop.deploy(WorkContract.of("refund", String.class, String.class, PROVIDER_KEYED));
+    shop.deploy(
+        WorkContract.of("refund", String.class, String.class, PROVIDER_KEYED)
+            .idempotencyWindow(Duration.ofHours(24)));
     assertThat(shop.webhook(other)).isEqualTo(OutcomeStatus.NOT_FOUND);
 
     shop.deploy(PROVIDER_KEYED);

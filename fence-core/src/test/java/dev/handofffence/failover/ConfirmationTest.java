@@ -15,6 +15,7 @@ import static org.awaitility.Awaitility.await;
 import dev.handofffence.Effect;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Waits;
@@ -223,7 +224,7 @@ class ConfirmationTest {
             .register(
                 WorkDefinition.of(contract)
                     .alwaysAuthorized()
-                    .send(job -> "sent")
+                    .send(job -> WorkExit.succeeded("sent"))
                     .onCompletion((tx, job) -> effects.add(job.effect())));
 
     notifier.runOnce(1, Merchant.TIMEOUT);

@@ -204,11 +204,11 @@ class FenceAfterFailoverTest {
   }
 
   private Worker.Builder worker(Body<String, String> body) {
-    return store.builder().register(new Application.Executor<>(contract, body));
+    return store.builder().register(Application.definition(contract, body));
   }
 
   private WorkExit<String> thenSend(WorkContext<String, String> work) {
-    WorkExit<String> exit = work.handOff(tx -> true).thenSend(this::send);
+    WorkExit<String> exit = work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded(send(key)));
     refusals.add(exit.toString());
     return exit;
   }

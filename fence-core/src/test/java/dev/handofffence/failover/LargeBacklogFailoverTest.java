@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.Application;
 import dev.handofffence.store.WorkStore;
@@ -100,7 +101,7 @@ class LargeBacklogFailoverTest {
       pool.setJdbcUrl(server.jdbcUrl("postgres", "shop"));
       long startedAt = System.nanoTime();
       var executor =
-          new Application.Executor<>(
+          Application.definition(
               CONTRACT,
               work -> {
                 if (work.key().equals("new")) {
@@ -108,7 +109,7 @@ class LargeBacklogFailoverTest {
                 } else if (started.incrementAndGet() == SAMPLE) {
                   sample.complete(since(startedAt));
                 }
-                return work.handOff(tx -> true).thenSend(key -> "receipt");
+                return work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded("receipt"));
               });
       Worker worker = Worker.builder(WorkQueue.of(pool)).register(executor).start();
       try (worker) {

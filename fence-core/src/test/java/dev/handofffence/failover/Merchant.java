@@ -12,12 +12,14 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkReconciler;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Application;
+import dev.handofffence.fixture.Declarations;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.store.WorkStore;
@@ -83,7 +85,8 @@ final class Merchant {
   }
 
   static WorkContract<String, String> contract(ProviderSafety safety) {
-    return WorkContract.of(safety.name(), String.class, String.class, safety);
+    return Declarations.withWindow(
+        WorkContract.of(safety.name(), String.class, String.class, safety));
   }
 
   void enqueue(String order) {
@@ -140,12 +143,12 @@ final class Merchant {
     return Worker.builder(source)
         .dispatcher(dispatcher)
         .register(
-            new ChargeExecutor(IDEMPOTENT),
+            new ChargeExecutor(IDEMPOTENT).definition(),
             reconcilesKeyedJobs
-                ? new ReconcilingExecutor(PROVIDER_KEYED)
-                : new ChargeExecutor(PROVIDER_KEYED),
-            new ReconcilingExecutor(RECONCILE_BEFORE_RETRY),
-            new ChargeExecutor(MANUAL_RESOLUTION));
+                ? new ReconcilingExecutor(PROVIDER_KEYED).definition()
+                : new ChargeExecutor(PROVIDER_KEYED).definition(),
+            new ReconcilingExecutor(RECONCILE_BEFORE_RETRY).definition(),
+            new ChargeExecutor(MANUAL_RESOLUTION).definition());
   }
 
   void run() {
@@ -160,7 +163,7 @@ final class Merchant {
     Worker.Builder worker =
         Worker.builder(queue)
             .dispatcher(dispatcher)
-            .register(new Application.Executor<>(other, work -> WorkExit.succeeded("")));
+            .register(Application.definition(other, work -> WorkExit.succeeded("")));
     assertThat(worker.runOnce(1, TIMEOUT).stoppedBy()).isEmpty();
   }
 
@@ -186,9 +189,8 @@ final class Merchant {
       this.safety = safety;
     }
 
-    @Override
-    public WorkContract<String, String> contract() {
-      return Merchant.contract(safety);
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(Merchant.contract(safety)).execute(this);
     }
 
     @Override
@@ -197,7 +199,7 @@ final class Merchant {
         return WorkExit.retryBeforeEffect("unreachable");
       }
       return work.handOff(tx -> !denied.contains(work.key()))
-          .thenSend(key -> charge(new Charge(safety, work.key(), key)));
+          .thenSend(key -> WorkExit.succeeded(charge(new Charge(safety, work.key(), key))));
     }
   }
 
@@ -213,6 +215,11 @@ final class Merchant {
       return ledger.stream().anyMatch(each -> each.providerKey.equals(work.providerKey()))
           ? Evidence.applied("receipt")
           : Evidence.notApplied();
+    }
+
+    @Override
+    WorkDefinition<String, String> definition() {
+      return Declarations.withReconciler(super.definition(), this);
     }
   }
 }

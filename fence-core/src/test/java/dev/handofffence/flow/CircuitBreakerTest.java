@@ -141,9 +141,10 @@ class CircuitBreakerTest {
         work ->
             work.key().equals("bad")
                 ? WorkExit.retryBeforeEffect("no_invoice")
-                : work.handOff(tx -> true).thenSend(key -> String.valueOf(paid.add(work.key())));
+                : work.handOff(tx -> true)
+                    .thenSend(key -> WorkExit.succeeded(String.valueOf(paid.add(work.key()))));
     Worker.Builder worker =
-        flow.store.builder().register(new Application.Executor<>(contract, executor));
+        flow.store.builder().register(Application.definition(contract, executor));
 
     for (int i = 0; i < 4; i++) {
       flow.advance(Duration.ofMinutes(15));
@@ -196,12 +197,12 @@ class CircuitBreakerTest {
     flow.store
         .builder()
         .register(
-            new Application.Executor<>(
+            Application.definition(
                 contract,
                 work ->
                     work.handOff(tx -> false)
                         .ifDenied(WorkExit.retryBeforeEffect("later"))
-                        .thenSend(key -> "sent")))
+                        .thenSend(key -> WorkExit.succeeded("sent"))))
         .runOnce(2, TIMEOUT);
 
     assertThat(flow.run(contract, DOWN)).hasSize(2);

@@ -53,6 +53,7 @@ class ClusterLimitsTest {
   private static final Duration PERIOD = Duration.ofMillis(500);
   private static final WorkContract<String, String> CHARGE =
       WorkContract.of("charge", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
+          .idempotencyWindow(Duration.ofHours(24))
           .leaseDuration(Duration.ofSeconds(2))
           .provider(
               Provider.named("stripe")
@@ -67,6 +68,7 @@ class ClusterLimitsTest {
 
   private static final WorkContract<String, String> INVOICE =
       WorkContract.of("invoice", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
+          .idempotencyWindow(Duration.ofHours(24))
           .leaseDuration(Duration.ofMinutes(5))
           .provider(
               Provider.named("mail")

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
-import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
@@ -53,10 +53,10 @@ final class FlowFixture implements AutoCloseable {
   }
 
   /** Returns an executor that performs a real handoff and then calls the provider. */
-  static WorkExecutor<String, String> sending(
+  static WorkDefinition<String, String> sending(
       WorkContract<String, String> contract, Body<String, String> provider) {
-    return new Application.Executor<>(
-        contract, work -> work.handOff(tx -> true).thenSubmit(key -> provider.run(work)));
+    return Application.definition(
+        contract, work -> work.handOff(tx -> true).thenSend(key -> provider.run(work)));
   }
 
   void enqueue(WorkContract<String, String> contract, int jobsPerScope, String... scopes) {

@@ -2,6 +2,7 @@ package dev.handofffence.internal;
 
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
+import dev.handofffence.fixture.Declarations;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.claim.Claim;
@@ -57,7 +58,8 @@ public final class Internals {
                     .formatted(name))
             .split(" ", -1);
     WorkContract<?, ?> contract =
-        WorkContract.of(name, String.class, String.class, ProviderSafety.valueOf(row[0]));
+        Declarations.withWindow(
+            WorkContract.of(name, String.class, String.class, ProviderSafety.valueOf(row[0])));
     return row.length == 1
         ? contract
         : contract.idempotencyWindow(Duration.ofSeconds(Long.parseLong(row[1])));

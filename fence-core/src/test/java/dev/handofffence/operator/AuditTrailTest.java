@@ -142,7 +142,7 @@ class AuditTrailTest {
         .register(
             WorkDefinition.of(mail)
                 .authorize((tx, work) -> true)
-                .submit(work -> WorkExit.succeeded("ok"))
+                .send(work -> WorkExit.succeeded("ok"))
                 .onCompletion(
                     (tx, work) -> {
                       throw new IOException("down");

@@ -117,6 +117,7 @@ class CancelTest {
   void cancel_signalsTheRunningExecutorAndPreventsRetries() throws Exception {
     WorkContract<String, String> definition =
         WorkContract.of("notes.slow", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
+            .idempotencyWindow(Duration.ofHours(24))
             .retryPolicy(Store.LONG_BACKOFF)
             .timeout(Duration.ofMinutes(1))
             .leaseDuration(Duration.ofSeconds(10));

@@ -26,7 +26,8 @@ class DryRunTest {
 
   private static final AuditInfo AUDIT = AuditInfo.reason("incident");
   private static final WorkContract<String, String> CHARGE =
-      WorkContract.of("charge", String.class, String.class, ProviderSafety.PROVIDER_KEYED);
+      WorkContract.of("charge", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
+          .idempotencyWindow(Duration.ofHours(24));
 
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
   private final WorkQueue queue = WorkQueue.of(database.runtime()).scope("shop");

@@ -10,6 +10,7 @@ import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.Declarations;
 import dev.handofffence.fixture.Store;
 import java.time.Duration;
 import java.util.List;
@@ -51,7 +52,8 @@ public class OperatorFixture implements AutoCloseable {
    */
   public static WorkContract<String, String> testContract(
       ProviderSafety safety, RetryPolicy retry) {
-    return WorkContract.of("notes.send", String.class, String.class, safety)
+    return Declarations.withWindow(
+            WorkContract.of("notes.send", String.class, String.class, safety))
         .version(10 * retry.maxAttempts() + List.of(ProviderSafety.values()).indexOf(safety))
         .retryPolicy(retry);
   }
@@ -138,7 +140,8 @@ public class OperatorFixture implements AutoCloseable {
   private <P> void attempt(String scope, UUID work, Class<P> payloadType, WorkExit<String> exit) {
     WorkView job = operator().list(jobFilter(scope, work), 1).get(0);
     WorkContract<P, String> contract =
-        WorkContract.of(job.contract(), payloadType, String.class, job.providerSafety())
+        Declarations.withWindow(
+                WorkContract.of(job.contract(), payloadType, String.class, job.providerSafety()))
             .version(job.contractVersion());
     String shiftOthers =
         "UPDATE durable.dispatch SET due_at = due_at + interval '%d hours' WHERE work_id <> '%s'";

@@ -9,7 +9,7 @@ import static org.awaitility.Awaitility.await;
 import dev.handofffence.Evidence;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
-import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkRequest;
@@ -52,7 +52,8 @@ class OrderingKeyTest {
       WorkContract.of("debit", String.class, String.class, MANUAL_RESOLUTION)
           .retryPolicy(Store.LONG_BACKOFF);
   private static final WorkContract<String, String> PAYOUT =
-      WorkContract.of("payout", String.class, String.class, PROVIDER_KEYED);
+      WorkContract.of("payout", String.class, String.class, PROVIDER_KEYED)
+          .idempotencyWindow(Duration.ofHours(24));
 
   @AutoClose private final Store store = new Store();
   private final WorkQueue queue = store.queue();
@@ -371,7 +372,7 @@ class OrderingKeyTest {
     }
   }
 
-  private Worker withoutPolling(WorkExecutor<?, ?> executor) {
+  private Worker withoutPolling(WorkDefinition<?, ?> executor) {
     return store.builder().register(executor).pollInterval(HOUR, HOUR).start();
   }
 

@@ -281,14 +281,13 @@ class OrderingRecipesTest {
   private final class SendPayout
       implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
 
-    @Override
-    public WorkContract<String, String> contract() {
-      return PAYOUT;
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(PAYOUT).execute(this).onCompletion(this);
     }
 
     @Override
     public WorkExit<String> execute(WorkContext<String, String> work) {
-      return work.handOff(tx -> true).thenSubmit(key -> provider("payout", work));
+      return work.handOff(tx -> true).thenSend(key -> provider("payout", work));
     }
 
     @Override
@@ -336,7 +335,7 @@ class OrderingRecipesTest {
                 Body.executor(AUTHORIZE, work -> provider("authorize", work)),
                 WorkDefinition.of(CAPTURE)
                     .authorize(this::isAuthorized)
-                    .submit(work -> provider("capture", work))
+                    .send(work -> provider("capture", work))
                     .onCompletion(
                         (tx, work) -> {
                           if (captureCallbackFails) {
@@ -346,9 +345,9 @@ class OrderingRecipesTest {
                         }),
                 WorkDefinition.of(REFUND)
                     .alwaysAuthorized()
-                    .submit(work -> provider("refund", work))
+                    .send(work -> provider("refund", work))
                     .onCompletion(this::onRefundCompleted),
-                new SendPayout(),
+                new SendPayout().definition(),
                 Body.executor(REPORT, work -> provider("report-run", work)));
     for (int idleRuns = 0; idleRuns < 2; ) { // the first idle run may still run a callback
       idleRuns = worker.runOnce(100, Duration.ofMinutes(5)).claimed() == 0 ? idleRuns + 1 : 0;

@@ -7,6 +7,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.Schedule;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Application;
@@ -588,9 +589,9 @@ class CalendarScheduleTest {
                     key -> {
                       charges.add(Schedule.period(work).orElse("none"));
                       providerKeys.add(work.providerKey());
-                      return "paid";
+                      return WorkExit.succeeded("paid");
                     });
-    Worker.Builder worker = store.builder().register(new Application.Executor<>(contract, charge));
+    Worker.Builder worker = store.builder().register(Application.definition(contract, charge));
     assertThat(worker.schedule(declared).runOnce(100, TIMEOUT).stoppedBy()).isEmpty();
   }
 }

@@ -7,6 +7,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.Schedule;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.Application;
 import dev.handofffence.fixture.CallerSession;
@@ -50,16 +51,17 @@ class ScheduleClusterTest {
           Worker.builder(WorkQueue.of(pool))
               .dispatcher(pool(arguments[0], DurableDatabase.DISPATCHER))
               .register(
-                  new Application.Executor<>(
+                  Application.definition(
                       TICK,
                       work ->
                           work.handOff(tx -> true)
                               .thenSend(
                                   key ->
-                                      "rows: "
-                                          + provider.execute(
-                                              "INSERT INTO public.ledger VALUES (?)",
-                                              work.key()))));
+                                      WorkExit.succeeded(
+                                          "rows: "
+                                              + provider.execute(
+                                                  "INSERT INTO public.ledger VALUES (?)",
+                                                  work.key())))));
       for (int i = 0; i < 5; i++) {
         worker.schedule(
             Schedule.every(Duration.ofSeconds(1), TICK.request("tick-" + i, ""))

@@ -9,11 +9,13 @@ import dev.handofffence.Schedule;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkReconciler;
 import dev.handofffence.WorkState;
+import dev.handofffence.fixture.Declarations;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
@@ -77,7 +79,7 @@ class ScheduleRestoreTest {
                     || contract.providerSafety() != ProviderSafety.PROVIDER_KEYED) {
                   ledger.add(work.key());
                 }
-                return "charged";
+                return WorkExit.succeeded("charged");
               });
     }
 
@@ -86,6 +88,10 @@ class ScheduleRestoreTest {
       return keys.contains(work.providerKey())
           ? Evidence.applied("charged")
           : Evidence.notApplied();
+    }
+
+    WorkDefinition<String, String> definition() {
+      return Declarations.withReconciler(WorkDefinition.of(contract).execute(this), this);
     }
   }
 

@@ -12,6 +12,7 @@ import dev.handofffence.Schedule;
 import dev.handofffence.Schedule.CatchUp;
 import dev.handofffence.Schedule.Overlap;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Application;
@@ -610,7 +611,7 @@ class ScheduleTest {
     return store
         .builder()
         .register(
-            new Application.Executor<>(
+            Application.definition(
                 contract,
                 work ->
                     work.handOff(tx -> true)
@@ -621,7 +622,7 @@ class ScheduleTest {
                                           firstRunAt, Schedule.plannedTime(work).orElseThrow())
                                       .toDays();
                               calls.add(new Call(day, work.payload(), work.providerKey()));
-                              return "sent";
+                              return WorkExit.succeeded("sent");
                             })));
   }
 }

@@ -12,6 +12,7 @@ import dev.handofffence.Schedule;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkExit;
 import dev.handofffence.WorkListener;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkRequest;
@@ -291,7 +292,10 @@ class ScheduledRequestTest {
             .register(
                 WorkDefinition.of(contract)
                     .alwaysAuthorized()
-                    .send(job -> charges.computeIfAbsent(job.providerKey(), key -> job.payload())));
+                    .send(
+                        job ->
+                            WorkExit.succeeded(
+                                charges.computeIfAbsent(job.providerKey(), key -> job.payload()))));
     assertThat(worker.schedule(declared).runOnce(100, Duration.ofMinutes(2)).stoppedBy()).isEmpty();
   }
 }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Application;
@@ -143,14 +144,14 @@ class UpgradeDuringBackupTest {
     return Worker.builder(queue)
         .concurrency(3)
         .register(
-            new Application.Executor<>(
+            Application.definition(
                 PAYOUT,
                 work ->
                     work.handOff(tx -> true)
                         .thenSend(
                             key -> {
                               ledger.add(work.key());
-                              return "paid";
+                              return WorkExit.succeeded("paid");
                             })))
         .start();
   }

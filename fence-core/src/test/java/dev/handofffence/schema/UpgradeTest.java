@@ -162,7 +162,7 @@ class UpgradeTest {
     return store
         .builder()
         .register(
-            new Application.Executor<>(
-                contract, work -> work.handOff(tx -> true).thenSubmit(key -> provider.run(work))));
+            Application.definition(
+                contract, work -> work.handOff(tx -> true).thenSend(key -> provider.run(work))));
   }
 }

@@ -79,7 +79,7 @@ final class Tenants {
         .register(
             WorkDefinition.of(CHARGE)
                 .alwaysAuthorized()
-                .submit(job -> charge(job.scope() + "/" + job.payload(), job.payload()))
+                .send(job -> charge(job.scope() + "/" + job.payload(), job.payload()))
                 .onCompletion(
                     (tx, job) -> {
                       onCallback.accept(job.payload());

@@ -5,8 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
-import dev.handofffence.fixture.Application.Executor;
+import dev.handofffence.fixture.Application;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.testing.PostgresCluster;
@@ -174,14 +175,14 @@ class BackupRecipesTest {
     Worker.builder(queue(server))
         .dispatcher(server.dataSource(database, "dispatcher"))
         .register(
-            new Executor<>(
+            Application.definition(
                 CHARGE,
                 work ->
                     work.handOff(tx -> true)
                         .thenSend(
                             key -> {
                               ledger.add(work.scope());
-                              return "charged";
+                              return WorkExit.succeeded("charged");
                             })))
         .runOnce(10, TIMEOUT);
   }

@@ -146,7 +146,7 @@ class CodecSecretsTest {
       Class<P> payload, Class<R> result, WorkExit<R> exit) {
     return WorkDefinition.of(contract(payload, result))
         .authorize((tx, work) -> true)
-        .submit(work -> exit);
+        .send(work -> exit);
   }
 
   private static <P, R> WorkContract<P, R> contract(Class<P> payload, Class<R> result) {

@@ -11,6 +11,7 @@ import dev.handofffence.Provider;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.Schedule;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Application;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.DurableDatabase;
@@ -272,12 +273,9 @@ class DeclarationsTest {
                 .thenSend(
                     key -> {
                       charges.add(work.payload());
-                      return "paid";
+                      return WorkExit.succeeded("paid");
                     });
-    return store
-        .builder()
-        .register(new Application.Executor<>(version, charge))
-        .schedule(schedules);
+    return store.builder().register(Application.definition(version, charge)).schedule(schedules);
   }
 
   private Worker start(WorkContract<String, String> version, Schedule... schedules) {

@@ -7,6 +7,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.Declarations;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.WorkError;
 import dev.handofffence.operator.WorkFilter;
@@ -48,11 +49,12 @@ class InterruptedTest {
   void interruptedCodec_leavesTheJobReady() {
     AtomicBoolean unused = new AtomicBoolean();
     WorkContract<String, String> interrupted =
-        WorkContract.of(
-            defaultContract.name(),
-            new InterruptedCodec(),
-            WorkerFixture.TEXT,
-            defaultContract.providerSafety());
+        Declarations.withWindow(
+            WorkContract.of(
+                defaultContract.name(),
+                new InterruptedCodec(),
+                WorkerFixture.TEXT,
+                defaultContract.providerSafety()));
 
     UUID work = run(interrupted, context -> WorkExit.succeeded("sent"), unused);
 
@@ -74,9 +76,9 @@ class InterruptedTest {
   @SuppressWarnings("NullAway") // simulates an application without null checking
   void sendThatReturnsNull_isAmbiguous() {
     UUID work =
-        run(context -> context.handOff(tx -> true).thenSubmit(key -> null), new AtomicBoolean());
+        run(context -> context.handOff(tx -> true).thenSend(key -> null), new AtomicBoolean());
 
-    assertNullExit(work, "thenSubmit() returned null");
+    assertNullExit(work, "thenSend() returned null");
   }
 
   private void assertNullExit(UUID work, String message) {

@@ -98,7 +98,8 @@ class SecretsTest {
   void unencodableResult_isNotLogged() {
     WorkContract<String, String> contract =
         WorkContract.of(
-            "notes.send", WorkerFixture.TEXT, new FailingCodec(), ProviderSafety.PROVIDER_KEYED);
+                "notes.send", WorkerFixture.TEXT, new FailingCodec(), ProviderSafety.PROVIDER_KEYED)
+            .idempotencyWindow(Duration.ofHours(24));
     run(contract, succeedingWith("hush result"), Runnable::run);
 
     assertLogged("result_unencodable, java.lang.IllegalArgumentException");
@@ -274,7 +275,8 @@ class SecretsTest {
   }
 
   private static WorkContract<String, String> contract(String name, PayloadCodec<String> payload) {
-    return WorkContract.of(name, payload, WorkerFixture.TEXT, ProviderSafety.PROVIDER_KEYED);
+    return WorkContract.of(name, payload, WorkerFixture.TEXT, ProviderSafety.PROVIDER_KEYED)
+        .idempotencyWindow(Duration.ofHours(24));
   }
 
   /**

@@ -10,6 +10,7 @@ import dev.handofffence.Work;
 import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Background;
@@ -61,7 +62,8 @@ class StuckCallTest {
   void stuckCodec_doesNotBlockOtherJobs() {
     WorkContract<String, String> contract =
         WorkContract.of(
-            "notes.hang", new HangingCodec(), WorkerFixture.TEXT, ProviderSafety.PROVIDER_KEYED);
+                "notes.hang", new HangingCodec(), WorkerFixture.TEXT, ProviderSafety.PROVIDER_KEYED)
+            .idempotencyWindow(Duration.ofHours(24));
     List<UUID> jobs = IntStream.range(0, 8).mapToObj(n -> store.enqueue(contract)).toList();
     Worker.Builder builder = store.worker(contract, WorkerFixture.succeeding());
     try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
@@ -290,7 +292,7 @@ class StuckCallTest {
     HangingCallback executor = new HangingCallback();
     UUID first = store.enqueue(executor.contract());
     try (Worker worker =
-        WorkerFixture.fastPolling(store.builder().register(executor))
+        WorkerFixture.fastPolling(store.builder().register(executor.definition()))
             .stallThreshold(Duration.ofMillis(100))
             .start()) {
       WorkerFixture.until(() -> calls.get() == 1);
@@ -315,9 +317,8 @@ class StuckCallTest {
     private final WorkContract<String, String> contract =
         WorkerFixture.shortLease(ProviderSafety.IDEMPOTENT);
 
-    @Override
-    public WorkContract<String, String> contract() {
-      return contract;
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(contract).execute(this).onCompletion(this);
     }
 
     @Override

@@ -78,7 +78,7 @@ class WorkerLogTest {
     run(
         WorkDefinition.of(contract)
             .alwaysAuthorized()
-            .send(work -> "sent")
+            .send(work -> WorkExit.succeeded("sent"))
             .onCompletion(
                 (tx, work) -> {
                   throw new IllegalStateException("a bug");

@@ -123,7 +123,7 @@ class WorkerRestartTest {
     return Worker.builder(WorkQueue.of(database.runtime()))
         .dispatcher(database.dispatcher())
         .concurrency(4)
-        .register(new Application.Executor<>(SEND, this::execute));
+        .register(Application.definition(SEND, this::execute));
   }
 
   /** Runs one attempt: performs the handoff, commits it, and then calls the provider. */

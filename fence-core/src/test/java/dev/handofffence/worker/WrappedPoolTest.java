@@ -67,14 +67,14 @@ class WrappedPoolTest {
     Body<String, String> blocked =
         work ->
             work.handOff(tx -> tx.fetch("SELECT pg_advisory_xact_lock_shared(42)").isNotEmpty())
-                .thenSend(key -> "sent");
+                .thenSend(key -> WorkExit.succeeded("sent"));
     try (HikariDataSource pool = pool(10);
         CallerSession lockHolder = CallerSession.open(store.database.superuser())) {
       lockHolder.execute("SELECT pg_advisory_xact_lock(42)");
       try (Worker worker =
           store
               .builder(wrapper.around(pool))
-              .register(new Application.Executor<>(contract, blocked))
+              .register(Application.definition(contract, blocked))
               .start()) {
         assertThat(worker.health().concurrency()).isEqualTo(32);
         Waits.untilWaiting(store.database, 3);
@@ -124,13 +124,13 @@ class WrappedPoolTest {
                       mayReturn.acquireUninterruptibly();
                       return false;
                     })
-                .thenSend(key -> "sent");
+                .thenSend(key -> WorkExit.succeeded("sent"));
     store.enqueue(hanging);
 
     try (HikariDataSource pool = pool(5);
         Worker worker =
             newWorker(pool)
-                .register(new Application.Executor<>(hanging, hang))
+                .register(Application.definition(hanging, hang))
                 .stallThreshold(Duration.ofSeconds(1))
                 .start()) {
       WorkerFixture.until(mayReturn::hasQueuedThreads);
@@ -194,9 +194,9 @@ class WrappedPoolTest {
   @Test
   void proxy_seesHandoffsButNoPollsOrHeartbeats() {
     CountingConnections traced = new CountingConnections(store.runtime());
-    Body<String, String> send = work -> work.handOff(tx -> true).thenSend(key -> "sent");
-    Worker.Builder builder =
-        store.builder(traced).register(new Application.Executor<>(contract, send));
+    Body<String, String> send =
+        work -> work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded("sent"));
+    Worker.Builder builder = store.builder(traced).register(Application.definition(contract, send));
     try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
       WorkerFixture.untilHealthy(worker);
       String heartbeat = "SELECT heartbeat_at FROM durable.worker";

@@ -3,12 +3,14 @@ package dev.handofffence.comparison;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
+import dev.handofffence.LookupDelay;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.SendCheck;
 import dev.handofffence.Work;
 import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkListener;
@@ -63,9 +65,8 @@ public final class FenceLibrary extends Library {
       contract = contractOf(style);
     }
 
-    @Override
-    public WorkContract<Integer, String> contract() {
-      return contract;
+    WorkDefinition<Integer, String> definition() {
+      return WorkDefinition.of(contract).execute(this).onCompletion(this);
     }
 
     @Override
@@ -81,7 +82,8 @@ public final class FenceLibrary extends Library {
               key -> {
                 SendCheck check = SendCheck.current();
                 check.begin(); // this provider acts only on the body, which follows the check
-                return shop.provider().charge(id, key.toString(), check::verify);
+                return WorkExit.succeeded(
+                    shop.provider().charge(id, key.toString(), check::verify));
               });
     }
 
@@ -105,6 +107,11 @@ public final class FenceLibrary extends Library {
           .lookup(job.payload())
           .map(Evidence::applied)
           .orElseGet(Evidence::notFound);
+    }
+
+    @Override
+    WorkDefinition<Integer, String> definition() {
+      return super.definition().reconcile(LookupDelay.atMost(Duration.ofMinutes(5)), this);
     }
   }
 
@@ -139,7 +146,10 @@ public final class FenceLibrary extends Library {
   protected Runnable startWorker(int threads) {
     Worker worker =
         Worker.builder(queue)
-            .register(new Charge(Style.GUIDE), new Charge(Style.ONCE), new ReconcilingCharge())
+            .register(
+                new Charge(Style.GUIDE).definition(),
+                new Charge(Style.ONCE).definition(),
+                new ReconcilingCharge().definition())
             .concurrency(threads)
             .start();
     return worker::close;

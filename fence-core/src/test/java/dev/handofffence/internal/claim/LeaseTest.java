@@ -249,10 +249,11 @@ class LeaseTest {
     String job = " FROM durable.work WHERE work_id = '" + work + "'";
     var contract =
         WorkContract.of(
-            store.database.queryValue("SELECT contract_name" + job),
-            String.class,
-            String.class,
-            ProviderSafety.PROVIDER_KEYED);
+                store.database.queryValue("SELECT contract_name" + job),
+                String.class,
+                String.class,
+                ProviderSafety.PROVIDER_KEYED)
+            .idempotencyWindow(Duration.ofHours(24));
     String key = store.database.queryValue("SELECT idempotency_key" + job);
     assertThat(store.queue().scope(Store.SCOPE).in(transaction).cancel(contract, key)).isPresent();
   }

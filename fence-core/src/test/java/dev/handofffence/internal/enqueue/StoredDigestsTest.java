@@ -7,6 +7,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkRequest;
+import dev.handofffence.fixture.Declarations;
 import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.store.Fingerprint;
 import dev.handofffence.internal.store.ProviderKey;
@@ -119,7 +120,7 @@ class StoredDigestsTest {
 
   private static WorkContract<String, String> contract(
       String name, PayloadCodec<String> payload, ProviderSafety safety) {
-    return WorkContract.of(name, payload, TEXT, safety).retryPolicy(RETRY);
+    return Declarations.withWindow(WorkContract.of(name, payload, TEXT, safety)).retryPolicy(RETRY);
   }
 
   private static RetryPolicy schedule(int attempts) {

@@ -150,7 +150,7 @@ class HandoffCommitTest {
             .allowEndpoint(((PGSimpleDataSource) proxied).getUrl())
             .build(),
         Application.contract(ProviderSafety.MANUAL_RESOLUTION),
-        work -> work.handOff(callback::run).thenSend(application::send));
+        work -> work.handOff(callback::run).thenSend(application::succeed));
   }
 
   private static DataSource proxied(String... options) {

@@ -115,7 +115,7 @@ class HandoffTimeoutsTest {
     assertNothingSent(
         attempt(
             queue(managedByJooq).handoffIdleTimeout(Duration.ofMillis(100)),
-            work -> work.handOff(stall).thenSend(application::send)));
+            work -> work.handOff(stall).thenSend(application::succeed)));
   }
 
   @ParameterizedTest
@@ -135,7 +135,7 @@ class HandoffTimeoutsTest {
                 try (CompetingTransaction blocker =
                     CompetingTransaction.open(application.store.database)) {
                   blocker.holdEpoch();
-                  return work.handOff(tx -> true).thenSend(application::send);
+                  return work.handOff(tx -> true).thenSend(application::succeed);
                 }
               }));
       assertThat(log.text()).contains(sqlState);
@@ -163,7 +163,8 @@ class HandoffTimeoutsTest {
 
   private static String timeoutsInHandoff(WorkQueue.Builder queue) {
     List<String> seen = new ArrayList<>();
-    attempt(queue, work -> work.handOff(tx -> seen.add(timeouts(tx))).thenSend(application::send));
+    attempt(
+        queue, work -> work.handOff(tx -> seen.add(timeouts(tx))).thenSend(application::succeed));
     assertThat(application.sent).hasSize(1);
     return seen.get(0);
   }

@@ -9,9 +9,11 @@ import dev.handofffence.Work;
 import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkReconciler;
+import dev.handofffence.fixture.Declarations;
 import dev.handofffence.fixture.Ledger;
 import dev.handofffence.fixture.ProviderClient;
 import java.io.Serial;
@@ -95,7 +97,7 @@ record ErraticExecutor(
                           connection, work, provider.worker(work), ProviderSafety.IDEMPOTENT);
                     }))
         .ifThrown(NotSentException.class, e -> WorkExit.retryBeforeEffect("not_sent"))
-        .thenSend(key -> send(work, startedAt, failurePoint, random));
+        .thenSend(key -> WorkExit.succeeded(send(work, startedAt, failurePoint, random)));
   }
 
   /** Performs the steps of {@code thenSend} manually. */
@@ -223,5 +225,10 @@ record ErraticExecutor(
     int maxMillis = random.nextInt(oneIn) == 0 ? LONG_MILLIS : SHORT_MILLIS;
     Thread.sleep(
         random.nextInt(300 * oneIn) == 0 ? PAST_TIMEOUT_MILLIS : random.nextInt(maxMillis));
+  }
+
+  WorkDefinition<String, String> definition() {
+    return Declarations.withReconciler(
+        WorkDefinition.of(contract).execute(this).onCompletion(this), this);
   }
 }

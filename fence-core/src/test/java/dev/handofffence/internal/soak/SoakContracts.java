@@ -6,6 +6,7 @@ import dev.handofffence.Provider;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkContract;
+import dev.handofffence.fixture.Declarations;
 import dev.handofffence.internal.codec.PayloadCodecs;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -27,11 +28,12 @@ final class SoakContracts {
 
   static WorkContract<String, String> testContract(ProviderSafety safety, int deployment) {
     WorkContract<String, String> contract =
-        WorkContract.of(
-                "soak." + safety.name().toLowerCase(Locale.ROOT),
-                new Payload(deployment),
-                PayloadCodecs.text(),
-                safety)
+        Declarations.withWindow(
+                WorkContract.of(
+                    "soak." + safety.name().toLowerCase(Locale.ROOT),
+                    new Payload(deployment),
+                    PayloadCodecs.text(),
+                    safety))
             .retryPolicy(
                 RetryPolicy.maxAttempts(5 + deployment % 3)
                     .backoff(Duration.ofMillis(20), Duration.ofMillis(500))

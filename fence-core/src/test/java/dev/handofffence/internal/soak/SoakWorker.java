@@ -86,7 +86,10 @@ final class SoakWorker {
         .register(
             Arrays.stream(ProviderSafety.values())
                 .map(safety -> SoakContracts.testContract(safety, deployment))
-                .map(contract -> new ErraticExecutor(contract, application, provider, faults, seed))
+                .map(
+                    contract ->
+                        new ErraticExecutor(contract, application, provider, faults, seed)
+                            .definition())
                 .toArray(ErraticExecutor[]::new));
   }
 

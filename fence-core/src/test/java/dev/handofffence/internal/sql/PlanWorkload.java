@@ -15,6 +15,7 @@ import dev.handofffence.Work;
 import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
@@ -22,6 +23,7 @@ import dev.handofffence.WorkReconciler;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.Declarations;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
@@ -178,14 +180,14 @@ final class PlanWorkload {
   }
 
   private void handoffs() {
-    attempt(work -> work.handOff(tx -> false).thenSend(key -> "paid"));
+    attempt(work -> work.handOff(tx -> false).thenSend(key -> WorkExit.succeeded("paid")));
     attempt(
         work ->
             work.handOff(
                     tx -> {
                       throw new IllegalStateException("no customer");
                     })
-                .thenSend(key -> "paid"));
+                .thenSend(key -> WorkExit.succeeded("paid")));
     attempt(
         work ->
             work.handOff(
@@ -194,16 +196,16 @@ final class PlanWorkload {
                       tx.execute("SELECT pg_sleep(0.1)"); // no real lease expires sooner
                       return true;
                     })
-                .thenSend(key -> "paid"));
+                .thenSend(key -> WorkExit.succeeded("paid")));
     attempt(
         work -> {
           queue.cancel(CHARGE, work.key());
-          return work.handOff(tx -> true).thenSend(key -> "paid");
+          return work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded("paid"));
         });
     attempt(
         work -> {
           loseJob(work);
-          return work.handOff(tx -> true).thenSend(key -> "paid");
+          return work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded("paid"));
         });
     attempt(
         work -> {
@@ -561,12 +563,13 @@ final class PlanWorkload {
 
   /** Runs a new job whose handoff succeeds, and returns its key. */
   private String send(Body<String, String> provider) {
-    return attempt(work -> work.handOff(tx -> true).thenSubmit(key -> provider.run(work)));
+    return attempt(work -> work.handOff(tx -> true).thenSend(key -> provider.run(work)));
   }
 
   private String attempt(Body<String, String> body) {
     String key = enqueue();
-    assertThat(worker(new ChargeExecutor(body)).runOnce(1, TIMEOUT).stoppedBy()).isEmpty();
+    assertThat(worker(new ChargeExecutor(body).definition()).runOnce(1, TIMEOUT).stoppedBy())
+        .isEmpty();
     return key;
   }
 
@@ -575,10 +578,12 @@ final class PlanWorkload {
   }
 
   private ChargeExecutor successfulExecutor() {
-    return new ChargeExecutor(work -> work.handOff(tx -> true).thenSend(key -> "paid"));
+    return new ChargeExecutor(
+            work -> work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded("paid")))
+        .definition();
   }
 
-  private Worker.Builder worker(WorkExecutor<?, ?> executor) {
+  private Worker.Builder worker(WorkDefinition<?, ?> executor) {
     return Worker.builder(queue).dispatcher(dispatcher).register(executor);
   }
 
@@ -625,9 +630,9 @@ final class PlanWorkload {
       this.body = body;
     }
 
-    @Override
-    public WorkContract<String, String> contract() {
-      return CHARGE;
+    WorkDefinition<String, String> definition() {
+      return Declarations.withReconciler(
+          WorkDefinition.of(CHARGE).execute(this).onCompletion(this), this);
     }
 
     @Override

@@ -3,7 +3,7 @@ package dev.handofffence.internal.worker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.ProviderSafety;
-import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
@@ -48,7 +48,7 @@ class AttemptTest {
   private static Attempt attempt(Duration remainingLease) {
     ContractRow contractRow = new ContractRow(1, "notes", "1", "text", "text", LEASE);
     try (Store store = new Store()) {
-      WorkExecutor<String, String> executor =
+      WorkDefinition<String, String> executor =
           Body.executor(
               Store.testContract(ProviderSafety.IDEMPOTENT), work -> WorkExit.succeeded("sent"));
       return new Attempt(

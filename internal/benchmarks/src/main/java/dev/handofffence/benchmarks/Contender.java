@@ -5,6 +5,7 @@ import dev.handofffence.Provider;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.worker.Worker;
@@ -52,7 +53,8 @@ enum Contender {
 
   private WorkContract<String, String> contract() {
     var contract =
-        WorkContract.of("charge", String.class, String.class, ProviderSafety.PROVIDER_KEYED);
+        WorkContract.of("charge", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
+            .idempotencyWindow(Duration.ofHours(24));
     Provider provider = Provider.named("payments");
     return switch (this) {
       case PROVIDER -> contract.provider(provider);
@@ -111,7 +113,7 @@ enum Contender {
                         tx.connection(c -> shop.authorize(c, Integer.parseInt(job.payload())));
                         return true;
                       })
-                  .send(job -> shop.charge(Integer.parseInt(job.payload())))
+                  .send(job -> WorkExit.succeeded(shop.charge(Integer.parseInt(job.payload()))))
                   .onCompletion(
                       (tx, job) ->
                           tx.connection(c -> shop.markPaid(c, Integer.parseInt(job.payload())))))

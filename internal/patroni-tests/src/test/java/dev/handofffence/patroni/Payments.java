@@ -2,6 +2,7 @@ package dev.handofffence.patroni;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.Evidence;
+import dev.handofffence.LookupDelay;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.SendCheck;
 import dev.handofffence.WorkContract;
@@ -91,7 +92,7 @@ final class Payments {
                     if (!call(provider, path, SendCheck.current()::verify)) {
                       throw new Declined();
                     }
-                    return "charged";
+                    return WorkExit.succeeded("charged");
                   })
               .ifThrown(Declined.class, e -> WorkExit.rejected("card_declined"))
               .onCompletion(
@@ -103,6 +104,7 @@ final class Payments {
       worker.register(
           contract.equals(LOOKUP)
               ? definition.reconcile(
+                  LookupDelay.atMost(Duration.ofMinutes(5)),
                   (job, token) ->
                       call(provider, "find/" + job.providerKey(), () -> {})
                           ? Evidence.applied("charged")

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
@@ -29,7 +30,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class CliSecurityTest {
   private static final WorkContract<String, String> CHARGE =
-      WorkContract.of("charge", String.class, String.class, ProviderSafety.PROVIDER_KEYED);
+      WorkContract.of("charge", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
+          .idempotencyWindow(Duration.ofHours(24));
   @AutoClose private static final Shell SHELL = new Shell();
 
   private final Map<String, String> environment = SHELL.environment();
@@ -130,6 +132,10 @@ class CliSecurityTest {
     public WorkExit<String> execute(WorkContext<String, String> work) {
       throw new IllegalStateException(work.payload());
     }
+
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(contract).execute(this);
+    }
   }
 
   @Test
@@ -138,7 +144,7 @@ class CliSecurityTest {
     String rightToLeftOverride = Character.toString(0x202e);
     queue.enqueueAndCommit(contract.request("mail-1", "x\nforged" + rightToLeftOverride));
     Worker.builder(queue)
-        .register(new ThrowingExecutor(contract))
+        .register(new ThrowingExecutor(contract).definition())
         .runOnce(1, Duration.ofMinutes(5));
 
     assertThat(SHELL.fence("work", "errors", "mail-1").out())

@@ -11,6 +11,7 @@ import dev.handofffence.testing.PostgresServer;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -158,7 +159,8 @@ class DoctorCommandTest {
   @Test
   void rotation_isReportedUntilItIsCleared() throws IOException {
     var contract =
-        WorkContract.of("mail", String.class, String.class, ProviderSafety.PROVIDER_KEYED);
+        WorkContract.of("mail", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
+            .idempotencyWindow(Duration.ofHours(24));
     WorkQueue.of(PostgresServer.shared().superuser(SHELL.database))
         .enqueueAndCommit(contract.request("mail-1", "a note"));
     assertThat(SHELL.fence("epoch", "rotate", "--reason", "restored").exit())

@@ -9,6 +9,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
@@ -34,7 +35,11 @@ class EffectCommandsTest {
       implements WorkExecutor<String, String> {
     @Override
     public WorkExit<String> execute(WorkContext<String, String> work) {
-      return work.handOff(tx -> true).thenSubmit(key -> exit);
+      return work.handOff(tx -> true).thenSend(key -> exit);
+    }
+
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(contract).execute(this);
     }
   }
 
@@ -188,7 +193,9 @@ class EffectCommandsTest {
 
   private void run(String key, WorkExit<String> exit) {
     queue.enqueueAndCommit(CHARGE.request(key, "a note"));
-    Worker.builder(queue).register(new Charge(CHARGE, exit)).runOnce(1, Duration.ofMinutes(5));
+    Worker.builder(queue)
+        .register(new Charge(CHARGE, exit).definition())
+        .runOnce(1, Duration.ofMinutes(5));
   }
 
   private Work<String, String> job(String key) {

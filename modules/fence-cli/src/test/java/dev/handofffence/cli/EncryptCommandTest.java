@@ -16,6 +16,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.TinkEncryption;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.console.ConsoleServer;
 import dev.handofffence.console.ConsoleUser;
@@ -60,7 +61,9 @@ class EncryptCommandTest {
     UUID id = queue.enqueueAndCommit(CHARGE.request("order-1", "secret-payload")).workId();
     Worker.builder(queue)
         .register(
-            WorkDefinition.of(CHARGE).authorize((tx, work) -> true).send(work -> "secret-result"))
+            WorkDefinition.of(CHARGE)
+                .authorize((tx, work) -> true)
+                .send(work -> WorkExit.succeeded("secret-result")))
         .runOnce(1, Duration.ofMinutes(5));
 
     assertThat(shell.fence("encrypt", "--reason", "test").exit()).isEqualTo(2);

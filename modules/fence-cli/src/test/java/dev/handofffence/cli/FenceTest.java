@@ -12,6 +12,7 @@ import dev.handofffence.Work;
 import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
@@ -44,9 +45,8 @@ class FenceTest {
    * An executor that reports an ambiguous outcome if the payload is "lost", and fails otherwise.
    */
   private record Charge() implements WorkExecutor<String, String> {
-    @Override
-    public WorkContract<String, String> contract() {
-      return CHARGE;
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(CHARGE).execute(this);
     }
 
     @Override
@@ -70,7 +70,7 @@ class FenceTest {
   private static void enqueueAndRun(String key, String payload) {
     WorkQueue queue = WorkQueue.of(SHELL.dataSource());
     queue.enqueueAndCommit(CHARGE.request(key, payload));
-    Worker.builder(queue).register(new Charge()).runOnce(10, Duration.ofMinutes(5));
+    Worker.builder(queue).register(new Charge().definition()).runOnce(10, Duration.ofMinutes(5));
   }
 
   @Test
@@ -132,9 +132,11 @@ class FenceTest {
   /** An executor whose jobs succeed, but whose completion callback always throws. */
   private record Receipt()
       implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
-    @Override
-    public WorkContract<String, String> contract() {
-      return WorkContract.of("mail", String.class, String.class, ProviderSafety.IDEMPOTENT);
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(
+              WorkContract.of("mail", String.class, String.class, ProviderSafety.IDEMPOTENT))
+          .execute(this)
+          .onCompletion(this);
     }
 
     @Override
@@ -152,7 +154,7 @@ class FenceTest {
   void failingCallback_isListedExplainedAndRetried() {
     WorkQueue queue = WorkQueue.of(SHELL.dataSource());
     queue.enqueueAndCommit(new Receipt().contract().request("mail-1", "a note"));
-    Worker.builder(queue).register(new Receipt()).runOnce(10, Duration.ofMinutes(5));
+    Worker.builder(queue).register(new Receipt().definition()).runOnce(10, Duration.ofMinutes(5));
 
     assertThat(SHELL.fence("calls", "list").out())
         .contains("mail-1", "IllegalStateException")

@@ -8,6 +8,7 @@ import dev.handofffence.Effect;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
@@ -49,7 +50,11 @@ class ReconcileCommandTest {
       implements WorkExecutor<String, String> {
     @Override
     public WorkExit<String> execute(WorkContext<String, String> work) {
-      return work.handOff(tx -> true).thenSubmit(key -> WorkExit.ambiguous("timeout"));
+      return work.handOff(tx -> true).thenSend(key -> WorkExit.ambiguous("timeout"));
+    }
+
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(contract).execute(this);
     }
   }
 
@@ -58,7 +63,9 @@ class ReconcileCommandTest {
     queue = WorkQueue.of(shell.dataSource());
     queue.enqueueAndCommit(
         CHARGE.request("café", "secret").description("secret").label("customer", "secret"));
-    Worker.builder(queue).register(new Timeout(CHARGE)).runOnce(1, Duration.ofMinutes(5));
+    Worker.builder(queue)
+        .register(new Timeout(CHARGE).definition())
+        .runOnce(1, Duration.ofMinutes(5));
     ambiguous = queue.find(CHARGE, "café").orElseThrow().providerKey();
   }
 

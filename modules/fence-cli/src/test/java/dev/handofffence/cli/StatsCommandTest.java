@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
@@ -35,6 +36,10 @@ class StatsCommandTest {
           ? WorkExit.retryBeforeEffect("http_503")
           : WorkExit.rejected("card_declined");
     }
+
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(contract).execute(this);
+    }
   }
 
   @AfterEach
@@ -48,14 +53,17 @@ class StatsCommandTest {
     DataSource database = shell.dataSource();
     WorkQueue queue = WorkQueue.of(database);
     WorkContract<String, String> contract =
-        WorkContract.of("charge-card", String.class, String.class, ProviderSafety.PROVIDER_KEYED);
+        WorkContract.of("charge-card", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
+            .idempotencyWindow(Duration.ofHours(24));
     for (String key : List.of("order-1", "order-2", "order-3")) {
       queue.enqueueAndCommit(contract.request(key, key));
     }
     try (Connection connection = database.getConnection()) {
       DSL.using(connection).execute("SELECT durable.sample_backlog()");
     }
-    Worker.builder(queue).register(new Charge(contract)).runOnce(3, Duration.ofMinutes(5));
+    Worker.builder(queue)
+        .register(new Charge(contract).definition())
+        .runOnce(3, Duration.ofMinutes(5));
 
     assertThat(shell.fence("stats").out())
         .containsSubsequence(

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
@@ -176,7 +177,7 @@ final class ConsoleFixture implements AutoCloseable {
   /** Runs up to ten of the contract's due jobs with an executor that returns the given exit. */
   void runDue(WorkContract<String, String> contract, WorkExit<String> exit) {
     Worker.builder(queue())
-        .register(new FixedExitExecutor(contract, exit))
+        .register(new FixedExitExecutor(contract, exit).definition())
         .runOnce(10, Duration.ofMinutes(5));
   }
 
@@ -187,7 +188,11 @@ final class ConsoleFixture implements AutoCloseable {
     public WorkExit<String> execute(WorkContext<String, String> work) {
       boolean needsHandoff =
           exit instanceof WorkExit.Succeeded || exit instanceof WorkExit.Rejected;
-      return needsHandoff ? work.handOff(tx -> true).thenSubmit(key -> exit) : exit;
+      return needsHandoff ? work.handOff(tx -> true).thenSend(key -> exit) : exit;
+    }
+
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(contract).execute(this);
     }
   }
 

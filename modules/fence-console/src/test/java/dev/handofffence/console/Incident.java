@@ -6,6 +6,7 @@ import dev.handofffence.Work;
 import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
@@ -25,14 +26,15 @@ final class Incident
     implements WorkExecutor<String, String>, WorkCompletionHandler<String, String> {
 
   static final WorkContract<String, String> PAYOUT =
-      WorkContract.of("send-payout", String.class, String.class, ProviderSafety.PROVIDER_KEYED);
+      WorkContract.of("send-payout", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
+          .idempotencyWindow(Duration.ofHours(24));
 
   static void create(ConsoleFixture fixture) {
     WorkQueue queue = fixture.queue();
     for (String scenario : List.of("lost", "paid", "declined", "outage", "pending", "conflict")) {
       queue.enqueueAndCommit(PAYOUT.request("payout-" + scenario, scenario));
     }
-    Worker.Builder worker = Worker.builder(queue).register(new Incident());
+    Worker.Builder worker = Worker.builder(queue).register(new Incident().definition());
     worker.runOnce(6, Duration.ofMinutes(5));
     fixture.advanceTime(Duration.ofHours(2));
     fixture.sql(
@@ -49,9 +51,8 @@ final class Incident
     queue.enqueueAndCommit(PAYOUT.request("payout-later", "paid").delay(Duration.ofDays(1)));
   }
 
-  @Override
-  public WorkContract<String, String> contract() {
-    return PAYOUT;
+  WorkDefinition<String, String> definition() {
+    return WorkDefinition.of(PAYOUT).execute(this).onCompletion(this);
   }
 
   @Override
@@ -60,7 +61,7 @@ final class Incident
       return WorkExit.failedWithoutEffect("provider_503");
     }
     return work.handOff(tx -> true)
-        .thenSubmit(
+        .thenSend(
             key ->
                 switch (work.payload()) {
                   case "lost" ->

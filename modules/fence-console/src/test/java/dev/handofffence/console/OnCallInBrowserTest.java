@@ -13,6 +13,7 @@ import com.microsoft.playwright.Page;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
@@ -195,7 +196,7 @@ class OnCallInBrowserTest {
     Worker worker =
         Worker.builder(fixture.queue())
             .name("shop-1")
-            .register(new BlockingExecutor(started, response))
+            .register(new BlockingExecutor(started, response).definition())
             .start();
     try {
       started.get(5, TimeUnit.MINUTES);
@@ -287,15 +288,14 @@ class OnCallInBrowserTest {
   private record BlockingExecutor(
       CompletableFuture<Void> started, CompletableFuture<WorkExit<String>> response)
       implements WorkExecutor<String, String> {
-    @Override
-    public WorkContract<String, String> contract() {
-      return EXPORT;
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(EXPORT).execute(this);
     }
 
     @Override
     public WorkExit<String> execute(WorkContext<String, String> work) {
       return work.handOff(tx -> true)
-          .thenSubmit(
+          .thenSend(
               key -> {
                 started.complete(null);
                 return response.join();

@@ -9,6 +9,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import java.net.http.HttpResponse;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +22,8 @@ import org.junit.jupiter.api.Test;
 class PreviewTest {
 
   private static final WorkContract<String, String> KEYED =
-      WorkContract.of("charge", String.class, String.class, ProviderSafety.PROVIDER_KEYED);
+      WorkContract.of("charge", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
+          .idempotencyWindow(Duration.ofHours(24));
   private static final Pattern ROW = Pattern.compile("name=\"(row\\.[^\"]*)\" value=\"([^\"]*)\"");
 
   @AutoClose private final ConsoleFixture console = new ConsoleFixture();

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.CancellationToken;
 import dev.handofffence.Evidence;
+import dev.handofffence.LookupDelay;
 import dev.handofffence.Provider;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkReconciler;
@@ -130,7 +132,7 @@ class WaitingJobsTest {
       implements WorkExecutor<String, String>, WorkReconciler<String, String> {
     @Override
     public WorkExit<String> execute(WorkContext<String, String> work) {
-      return work.handOff(tx -> true).thenSubmit(key -> WorkExit.ambiguous("timeout"));
+      return work.handOff(tx -> true).thenSend(key -> WorkExit.ambiguous("timeout"));
     }
 
     @Override
@@ -138,11 +140,17 @@ class WaitingJobsTest {
         throws IOException {
       throw new IOException("lookup is down");
     }
+
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(contract)
+          .execute(this)
+          .reconcile(LookupDelay.atMost(Duration.ofMinutes(5)), this);
+    }
   }
 
   private RunResult run(WorkContract<String, String> contract) {
     return Worker.builder(console.queue())
-        .register(new Outage(contract))
+        .register(new Outage(contract).definition())
         .runOnce(10, Duration.ofMinutes(5));
   }
 

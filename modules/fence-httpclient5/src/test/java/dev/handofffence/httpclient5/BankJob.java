@@ -1,10 +1,12 @@
 package dev.handofffence.httpclient5;
 
 import dev.handofffence.Evidence;
+import dev.handofffence.LookupDelay;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExit;
+import java.time.Duration;
 import java.util.UUID;
 import org.apache.hc.client5.http.impl.classic.HttpClients;
 import org.springframework.http.client.HttpComponentsClientHttpRequestFactory;
@@ -23,7 +25,7 @@ final class BankJob {
     RestClient bank = RestClient.builder().baseUrl(url).requestFactory(http).build();
     return WorkDefinition.of(contract)
         .alwaysAuthorized()
-        .submit(
+        .send(
             work ->
                 bank.post()
                     .uri("/transfers")
@@ -38,8 +40,9 @@ final class BankJob {
                                       response.getStatusCode().value(),
                                       response.getHeaders().getFirst("Retry-After"));
                             }))
-        .withReference(id -> id)
-        .reconcile((work, cancellation) -> find(bank, work));
+        .reference(id -> id)
+        .reconcile(
+            LookupDelay.atMost(Duration.ofMinutes(5)), (work, cancellation) -> find(bank, work));
   }
 
   private static Evidence<String> find(RestClient bank, Work<Long, String> work) {

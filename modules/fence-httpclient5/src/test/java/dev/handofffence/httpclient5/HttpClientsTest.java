@@ -316,7 +316,7 @@ class HttpClientsTest {
     WorkDefinition<String, String> definition =
         WorkDefinition.of(contract)
             .alwaysAuthorized()
-            .submit(
+            .send(
                 work -> {
                   var stopped = new CompletableFuture<Boolean>();
                   work.cancellation().onCancel(() -> stopped.complete(true));

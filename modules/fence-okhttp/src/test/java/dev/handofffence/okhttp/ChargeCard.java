@@ -4,9 +4,11 @@ import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
 
 import dev.handofffence.CancellationToken;
 import dev.handofffence.Evidence;
+import dev.handofffence.LookupDelay;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkReconciler;
@@ -49,7 +51,8 @@ record ChargeCard(WorkContract<String, String> contract, String provider, Observ
   @Override
   public WorkExit<String> execute(WorkContext<String, String> work) {
     observer.reached(work.key(), Point.BEFORE_HANDOFF);
-    return work.handOff(Shop.isAuthorized(work.key())).thenSend(key -> charge(work.key()));
+    return work.handOff(Shop.isAuthorized(work.key()))
+        .thenSend(key -> WorkExit.succeeded(charge(work.key())));
   }
 
   @Override
@@ -106,5 +109,11 @@ record ChargeCard(WorkContract<String, String> contract, String provider, Observ
       losesResponse = observer.reached(order, Point.BEFORE_UNANSWERED_WRITE);
       sink.writeUtf8(order);
     }
+  }
+
+  WorkDefinition<String, String> definition() {
+    return WorkDefinition.of(contract)
+        .execute(this)
+        .reconcile(LookupDelay.atMost(Duration.ofMinutes(5)), this);
   }
 }

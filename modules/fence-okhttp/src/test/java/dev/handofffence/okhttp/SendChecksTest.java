@@ -13,6 +13,7 @@ import dev.handofffence.SendCheck;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
@@ -200,7 +201,7 @@ class SendChecksTest {
 
   private void run(Duration limit, Callable<String> send) {
     Worker.builder(SHOP.queue)
-        .register(new Charge(contract.sendTimeLimit(limit), send, attemptToken))
+        .register(new Charge(contract.sendTimeLimit(limit), send, attemptToken).definition())
         .runOnce(1, Duration.ofMinutes(5), shutdown.token());
   }
 
@@ -212,7 +213,12 @@ class SendChecksTest {
     @Override
     public WorkExit<String> execute(WorkContext<String, String> work) {
       token.set(work.cancellation());
-      return work.handOff(Shop.isAuthorized(work.key())).thenSend(key -> send.call());
+      return work.handOff(Shop.isAuthorized(work.key()))
+          .thenSend(key -> WorkExit.succeeded(send.call()));
+    }
+
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(contract).execute(this);
     }
   }
 

@@ -39,7 +39,9 @@ final class StoppedWorkerMain {
         Worker.builder(WorkQueue.of(database))
             .name(NAME)
             .concurrency(20)
-            .register(new ChargeCard(ChargeCard.CONTRACT.sendTimeLimit(TIME_LIMIT), args[1], stop))
+            .register(
+                new ChargeCard(ChargeCard.CONTRACT.sendTimeLimit(TIME_LIMIT), args[1], stop)
+                    .definition())
             .start();
     if (System.in.read() != -1) {
       worker.drain(Duration.ZERO); // stops claiming, but cancels no attempt

@@ -191,7 +191,8 @@ class StoppedWorkerTest {
   private void runAnotherWorkerForAnHour() {
     Worker.Builder worker =
         Worker.builder(shop.queue)
-            .register(new ChargeCard(CONTRACT, provider.url(), (order, point) -> false));
+            .register(
+                new ChargeCard(CONTRACT, provider.url(), (order, point) -> false).definition());
     for (int step = 0; step < 4; step++) {
       shop.db.execute(
           """

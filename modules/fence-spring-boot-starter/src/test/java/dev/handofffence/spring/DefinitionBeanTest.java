@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -18,7 +20,8 @@ import org.springframework.context.annotation.Bean;
 class DefinitionBeanTest {
 
   private static final WorkContract<String, String> CHARGE =
-      WorkContract.of("charge", String.class, String.class, ProviderSafety.PROVIDER_KEYED);
+      WorkContract.of("charge", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
+          .idempotencyWindow(Duration.ofHours(24));
   private static final WorkContract<String, String> RECEIPT =
       WorkContract.of("receipt", String.class, String.class, ProviderSafety.IDEMPOTENT);
 
@@ -30,7 +33,7 @@ class DefinitionBeanTest {
     WorkDefinition<String, String> charge(WorkQueue queue) {
       return WorkDefinition.of(CHARGE)
           .alwaysAuthorized()
-          .send(work -> "ch_1")
+          .send(work -> WorkExit.succeeded("ch_1"))
           .onCompletion(
               (tx, work) -> queue.enqueue(RECEIPT.request("1", work.result().orElseThrow())));
     }
@@ -39,7 +42,7 @@ class DefinitionBeanTest {
     WorkDefinition<String, String> receipt() {
       return WorkDefinition.of(RECEIPT)
           .alwaysAuthorized()
-          .send(work -> work.payload())
+          .send(work -> WorkExit.succeeded(work.payload()))
           .onCompletion((tx, work) -> receipts.add(work.result().orElseThrow()));
     }
   }

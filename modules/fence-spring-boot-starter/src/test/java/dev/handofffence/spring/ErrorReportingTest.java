@@ -8,6 +8,7 @@ import dev.handofffence.Work;
 import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.operator.WorkFilter;
@@ -50,12 +51,19 @@ class ErrorReportingTest {
     public WorkExit<String> execute(WorkContext<String, String> work) {
       MDC.put("customer", "17");
       return work.handOff(tx -> true)
-          .thenSend(key -> MDC.get("fence.job_id") + " " + MDC.get("fence.attempt"));
+          .thenSend(
+              key -> WorkExit.succeeded(MDC.get("fence.job_id") + " " + MDC.get("fence.attempt")));
     }
 
     @Override
     public void onCompletion(DSLContext tx, Work<String, String> work) {
       assertThatThrownBy(() -> tx.fetch("SELECT 1 / 0")).hasMessageContaining("zero");
+    }
+
+    @Override
+    @Bean("pingDefinition")
+    WorkDefinition<String, String> definition() {
+      return super.definition().onCompletion(this);
     }
   }
 
@@ -73,7 +81,7 @@ class ErrorReportingTest {
       MDC.setContextMap(Map.of("request", "4"));
 
       Worker.builder(queue)
-          .register(executor)
+          .register(executor.definition())
           .threadPool(Runnable::run)
           .runOnce(1, Duration.ofMinutes(5));
 

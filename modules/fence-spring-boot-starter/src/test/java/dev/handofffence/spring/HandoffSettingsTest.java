@@ -40,7 +40,7 @@ class HandoffSettingsTest {
 
     @Override
     public WorkExit<String> execute(WorkContext<String, String> work) {
-      return work.handOff(this::readTimeouts).thenSend(key -> "sent");
+      return work.handOff(this::readTimeouts).thenSend(key -> WorkExit.succeeded("sent"));
     }
 
     private boolean readTimeouts(DSLContext tx) {

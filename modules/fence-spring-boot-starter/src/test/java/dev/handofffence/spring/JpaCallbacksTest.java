@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.worker.Worker;
@@ -151,9 +152,10 @@ class JpaCallbacksTest {
 
   private static WorkDefinition<String, String> define(String name) {
     return WorkDefinition.of(
-            WorkContract.of(name, String.class, String.class, ProviderSafety.PROVIDER_KEYED))
+            WorkContract.of(name, String.class, String.class, ProviderSafety.PROVIDER_KEYED)
+                .idempotencyWindow(Duration.ofHours(24)))
         .alwaysAuthorized()
-        .send(work -> "ch_1");
+        .send(work -> WorkExit.succeeded("ch_1"));
   }
 
   /** Finishes the jobs without their callbacks first, so that the callbacks have a backlog. */

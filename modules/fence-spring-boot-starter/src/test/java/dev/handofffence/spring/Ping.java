@@ -3,8 +3,11 @@ package dev.handofffence.spring;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
+import java.time.Duration;
+import org.springframework.context.annotation.Bean;
 import org.springframework.stereotype.Component;
 
 /**
@@ -14,15 +17,16 @@ import org.springframework.stereotype.Component;
 class Ping implements WorkExecutor<String, String> {
 
   static final WorkContract<String, String> CONTRACT =
-      WorkContract.of("ping", String.class, String.class, ProviderSafety.PROVIDER_KEYED);
+      WorkContract.of("ping", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
+          .idempotencyWindow(Duration.ofHours(24));
 
-  @Override
-  public WorkContract<String, String> contract() {
-    return CONTRACT;
+  @Bean("pingDefinition")
+  WorkDefinition<String, String> definition() {
+    return WorkDefinition.of(CONTRACT).execute(this);
   }
 
   @Override
   public WorkExit<String> execute(WorkContext<String, String> work) {
-    return work.handOff(tx -> true).thenSend(key -> "pong " + work.payload());
+    return work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded("pong " + work.payload()));
   }
 }

@@ -8,6 +8,7 @@ import dev.handofffence.Provider;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.operator.ProviderView;
@@ -18,6 +19,7 @@ import java.util.Map;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
@@ -29,18 +31,20 @@ class ProviderSettingsTest {
   private final TestDatabase database = TestDatabase.deployed();
 
   static class Charge implements WorkExecutor<String, String> {
-    @Override
-    public WorkContract<String, String> contract() {
-      return WorkContract.of("charge", String.class, String.class, ProviderSafety.IDEMPOTENT)
-          .provider(
-              Provider.named("stripe")
-                  .limit(Limit.concurrency(20).andRate(100, Duration.ofMinutes(1)))
-                  .circuitBreaker(5, Duration.ofSeconds(30)));
+    @Bean("chargeDefinition")
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(
+              WorkContract.of("charge", String.class, String.class, ProviderSafety.IDEMPOTENT)
+                  .provider(
+                      Provider.named("stripe")
+                          .limit(Limit.concurrency(20).andRate(100, Duration.ofMinutes(1)))
+                          .circuitBreaker(5, Duration.ofSeconds(30))))
+          .execute(this);
     }
 
     @Override
     public WorkExit<String> execute(WorkContext<String, String> work) {
-      return work.handOff(tx -> true).thenSend(key -> "charged");
+      return work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded("charged"));
     }
   }
 

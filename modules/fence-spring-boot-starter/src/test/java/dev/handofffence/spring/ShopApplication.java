@@ -8,6 +8,7 @@ import dev.handofffence.Work;
 import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
@@ -17,6 +18,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jooq.DSLContext;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
+import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.ComponentScan;
 import org.springframework.context.annotation.Import;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -56,6 +58,7 @@ class ShopApplication {
 
     static final WorkContract<Charge, String> CONTRACT =
         WorkContract.of("charge-card", Charge.class, String.class, ProviderSafety.PROVIDER_KEYED)
+            .idempotencyWindow(Duration.ofHours(24))
             .retryPolicy(
                 RetryPolicy.during(Duration.ofDays(1))
                     .backoff(Duration.ofMillis(100), Duration.ofSeconds(1)));
@@ -66,16 +69,16 @@ class ShopApplication {
       this.bank = bank;
     }
 
-    @Override
-    public WorkContract<Charge, String> contract() {
-      return CONTRACT;
+    @Bean("chargeCardDefinition")
+    WorkDefinition<Charge, String> definition() {
+      return WorkDefinition.of(CONTRACT).execute(this).onCompletion(this);
     }
 
     @Override
     public WorkExit<String> execute(WorkContext<Charge, String> work) {
       return work.handOff(tx -> mayCharge(tx, work.payload().customerId()))
           .ifDenied(failedWithoutEffect("not_authorized"))
-          .thenSend(key -> bank.charge(key));
+          .thenSend(key -> WorkExit.succeeded(bank.charge(key)));
     }
 
     private static boolean mayCharge(DSLContext tx, int customer) {

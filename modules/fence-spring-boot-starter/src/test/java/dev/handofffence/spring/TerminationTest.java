@@ -6,6 +6,7 @@ import com.sun.net.httpserver.HttpServer;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
@@ -62,7 +63,7 @@ class TerminationTest {
     }
 
     @Bean
-    WorkExecutor<String, String> payOut() {
+    WorkDefinition<String, String> payOut() {
       return new WorkExecutor<>() {
         @Override
         public WorkContract<String, String> contract() {
@@ -71,7 +72,8 @@ class TerminationTest {
 
         @Override
         public WorkExit<String> execute(WorkContext<String, String> work) {
-          return work.handOff(tx -> true).thenSend(key -> callProvider("/pay-out"));
+          return work.handOff(tx -> true)
+              .thenSend(key -> WorkExit.succeeded(callProvider("/pay-out")));
         }
       };
     }

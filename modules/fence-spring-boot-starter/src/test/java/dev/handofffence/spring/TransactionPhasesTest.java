@@ -239,7 +239,8 @@ class TransactionPhasesTest {
     this.setup = setup;
     var contract =
         WorkContract.of(
-            "charge-" + scope, String.class, String.class, ProviderSafety.PROVIDER_KEYED);
+                "charge-" + scope, String.class, String.class, ProviderSafety.PROVIDER_KEYED)
+            .idempotencyWindow(Duration.ofHours(24));
     List<String> events = new CopyOnWriteArrayList<>();
     var executor =
         new Ping() {
@@ -267,7 +268,7 @@ class TransactionPhasesTest {
                 .thenSend(
                     key -> {
                       events.add(decision + " sent");
-                      return "sent";
+                      return WorkExit.succeeded("sent");
                     });
           }
         };
@@ -360,7 +361,8 @@ class TransactionPhasesTest {
    */
   private Optional<WorkState> send(WorkContext.Callback callback, List<String> sql) {
     var contract =
-        WorkContract.of("send-" + scope, String.class, String.class, ProviderSafety.PROVIDER_KEYED);
+        WorkContract.of("send-" + scope, String.class, String.class, ProviderSafety.PROVIDER_KEYED)
+            .idempotencyWindow(Duration.ofHours(24));
     var executor =
         new Ping() {
           @Override
@@ -370,7 +372,7 @@ class TransactionPhasesTest {
 
           @Override
           public WorkExit<String> execute(WorkContext<String, String> work) {
-            return work.handOff(callback).thenSend(key -> "sent");
+            return work.handOff(callback).thenSend(key -> WorkExit.succeeded("sent"));
           }
         };
     Configuration jooq =

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.stripe.net.Webhook;
 import dev.handofffence.Effect;
 import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
 import dev.handofffence.test.FakeStripe;
 import java.io.ByteArrayInputStream;
@@ -142,7 +143,8 @@ class StripeWebhookTest extends StripeFixture {
   @Test
   void eventThatNamesAJobOfAnotherProvider_isIgnored() {
     pay(DEBIT);
-    var other = WorkDefinition.of(CHARGE).alwaysAuthorized().send(work -> "sent");
+    var other =
+        WorkDefinition.of(CHARGE).alwaysAuthorized().send(work -> WorkExit.succeeded("sent"));
     webhook =
         StripeWebhook.of(
             queue, account, stripe.webhookSecret(), List.of(other, definitions.get(1)));

@@ -14,6 +14,7 @@ import io.opentelemetry.sdk.testing.exporter.InMemorySpanExporter;
 import io.opentelemetry.sdk.trace.SdkTracerProvider;
 import io.opentelemetry.sdk.trace.data.SpanData;
 import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -40,6 +41,7 @@ class WorkTracesTest {
       assertThat(current).isNotNull();
       WorkRequest<String, String> request =
           WorkContract.of("charge-card", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
+              .idempotencyWindow(Duration.ofHours(24))
               .request("order-1", "1");
       return traces.beforeEnqueue(request).headers();
     } finally {

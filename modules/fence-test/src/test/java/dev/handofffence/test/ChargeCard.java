@@ -7,6 +7,8 @@ import static dev.handofffence.WorkExit.rejected;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkExit;
+import java.time.Duration;
 import java.util.UUID;
 import org.jooq.DSLContext;
 
@@ -17,7 +19,8 @@ import org.jooq.DSLContext;
 final class ChargeCard {
 
   static final WorkContract<Charge, String> CONTRACT =
-      WorkContract.of("charge-card", Charge.class, String.class, PROVIDER_KEYED);
+      WorkContract.of("charge-card", Charge.class, String.class, PROVIDER_KEYED)
+          .idempotencyWindow(Duration.ofHours(24));
 
   private ChargeCard() {}
 
@@ -36,7 +39,7 @@ final class ChargeCard {
   static WorkDefinition<Charge, String> definition(PaymentProvider provider) {
     return WorkDefinition.of(CONTRACT)
         .authorize((tx, work) -> mayCharge(tx, work.payload()) && recordInLedger(tx, work))
-        .send(work -> provider.charge(work.providerKey(), work.payload()))
+        .send(work -> WorkExit.succeeded(provider.charge(work.providerKey(), work.payload())))
         .ifDenied(failedWithoutEffect("not_authorized"))
         .ifThrown(PaymentProvider.Declined.class, e -> rejected("card_declined"))
         .onCompletion(ChargeCard::updateOrder);

@@ -13,6 +13,7 @@ import dev.handofffence.CancellationToken;
 import dev.handofffence.Evidence;
 import dev.handofffence.HandoffNotCommittedException;
 import dev.handofffence.HandoffResult;
+import dev.handofffence.LookupDelay;
 import dev.handofffence.OperationResult;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
@@ -70,15 +71,19 @@ final class FailureModesTest {
     public WorkExit<String> execute(WorkContext<String, String> work) throws Exception {
       return execution.execute(work);
     }
+
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(contract).execute(this);
+    }
   }
 
-  private void verifyFailureModes(WorkExecutor<String, String> executor) {
-    worker.register(executor);
+  private void verifyFailureModes(WorkDefinition<String, String> executor) {
+    worker.register(executor.definition());
     worker.verifyFailureModes(executor.contract().request("order-1", "a card"), bank);
   }
 
   private void assertSafe(Execution execution) {
-    assertThatCode(() -> verifyFailureModes(new Executor(CONTRACT, execution)))
+    assertThatCode(() -> verifyFailureModes(new Executor(CONTRACT, execution).definition()))
         .doesNotThrowAnyException();
   }
 
@@ -87,7 +92,7 @@ final class FailureModesTest {
    * revealed it.
    */
   private void assertMistake(Mistake mistake, String scenario, Execution execution) {
-    assertThatThrownBy(() -> verifyFailureModes(new Executor(CONTRACT, execution)))
+    assertThatThrownBy(() -> verifyFailureModes(new Executor(CONTRACT, execution).definition()))
         .isInstanceOf(AssertionError.class)
         .message()
         .satisfies(
@@ -100,7 +105,7 @@ final class FailureModesTest {
 
   @Test
   void plainExecutor_passes() {
-    assertSafe(work -> work.handOff(tx -> true).thenSend(bank::call));
+    assertSafe(work -> work.handOff(tx -> true).thenSend(key -> succeeded(bank.call(key))));
   }
 
   @Test
@@ -110,8 +115,10 @@ final class FailureModesTest {
             () ->
                 verifyFailureModes(
                     new Executor(
-                        contract(ProviderSafety.MANUAL_RESOLUTION),
-                        work -> work.handOff(tx -> true).thenSend(bank::call))))
+                            contract(ProviderSafety.MANUAL_RESOLUTION),
+                            work ->
+                                work.handOff(tx -> true).thenSend(key -> succeeded(bank.call(key))))
+                        .definition()))
         .doesNotThrowAnyException();
   }
 
@@ -122,8 +129,9 @@ final class FailureModesTest {
             () ->
                 verifyFailureModes(
                     new Executor(
-                        contract(ProviderSafety.IDEMPOTENT),
-                        work -> succeeded(bank.call(UUID.randomUUID())))))
+                            contract(ProviderSafety.IDEMPOTENT),
+                            work -> succeeded(bank.call(UUID.randomUUID())))
+                        .definition()))
         .doesNotThrowAnyException();
   }
 
@@ -159,9 +167,10 @@ final class FailureModesTest {
   private record ReconcilingExecutor(Execution execution, Function<UUID, Evidence<String>> response)
       implements WorkExecutor<String, String>, WorkReconciler<String, String> {
 
-    @Override
-    public WorkContract<String, String> contract() {
-      return FailureModesTest.contract(ProviderSafety.RECONCILE_BEFORE_RETRY);
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(FailureModesTest.contract(ProviderSafety.RECONCILE_BEFORE_RETRY))
+          .execute(this)
+          .reconcile(LookupDelay.atMost(Duration.ofMinutes(5)), this);
     }
 
     @Override
@@ -179,9 +188,9 @@ final class FailureModesTest {
   void executorWithReconciler_passes() {
     ReconcilingExecutor executor =
         new ReconcilingExecutor(
-            work -> work.handOff(tx -> true).thenSend(bank::call),
+            work -> work.handOff(tx -> true).thenSend(key -> succeeded(bank.call(key))),
             key -> bank.effects().contains(key) ? Evidence.applied("ch_1") : Evidence.notApplied());
-    assertThatCode(() -> verifyFailureModes(executor)).doesNotThrowAnyException();
+    assertThatCode(() -> verifyFailureModes(executor.definition())).doesNotThrowAnyException();
   }
 
   @Test
@@ -189,17 +198,18 @@ final class FailureModesTest {
   void executorWithTheReconcilerOfTheGuides_passes() {
     ReconcilingExecutor executor =
         new ReconcilingExecutor(
-            work -> work.handOff(tx -> true).thenSend(bank::call),
+            work -> work.handOff(tx -> true).thenSend(key -> succeeded(bank.call(key))),
             key -> bank.effects().contains(key) ? Evidence.applied("ch_1") : Evidence.notFound());
-    assertThatCode(() -> verifyFailureModes(executor)).doesNotThrowAnyException();
+    assertThatCode(() -> verifyFailureModes(executor.definition())).doesNotThrowAnyException();
   }
 
   @Test
   void reconcilerThatAlwaysReportsNotApplied_isDetected() {
     ReconcilingExecutor executor =
         new ReconcilingExecutor(
-            work -> work.handOff(tx -> true).thenSend(bank::call), key -> Evidence.notApplied());
-    assertThatThrownBy(() -> verifyFailureModes(executor))
+            work -> work.handOff(tx -> true).thenSend(key -> succeeded(bank.call(key))),
+            key -> Evidence.notApplied());
+    assertThatThrownBy(() -> verifyFailureModes(executor.definition()))
         .hasMessageContaining(Mistake.REPEATED_EFFECT.symptom())
         .hasMessageContaining("the provider's response was lost");
   }
@@ -210,7 +220,8 @@ final class FailureModesTest {
         Mistake.SENT_IN_CALLBACK,
         "no fault was injected",
         work ->
-            work.handOff(tx -> !bank.call(work.providerKey()).isEmpty()).thenSend(key -> "ch_1"));
+            work.handOff(tx -> !bank.call(work.providerKey()).isEmpty())
+                .thenSend(key -> succeeded("ch_1")));
   }
 
   @Test
@@ -220,7 +231,7 @@ final class FailureModesTest {
         "no fault was injected",
         work -> {
           String response = bank.call(work.providerKey());
-          return work.handOff(tx -> true).thenSend(key -> response);
+          return work.handOff(tx -> true).thenSend(key -> succeeded(response));
         });
   }
 
@@ -241,7 +252,7 @@ final class FailureModesTest {
         work ->
             work.handOff(tx -> true)
                 .ifThrown(IllegalStateException.class, e -> retryBeforeEffect("again"))
-                .thenSend(bank::call));
+                .thenSend(key -> succeeded(bank.call(key))));
   }
 
   @Test
@@ -251,7 +262,7 @@ final class FailureModesTest {
             CONTRACT,
             work ->
                 work.handOff(tx -> true)
-                    .thenSubmit(
+                    .thenSend(
                         key -> {
                           try {
                             return succeeded(bank.call(key));
@@ -262,7 +273,7 @@ final class FailureModesTest {
                             throw e;
                           }
                         }));
-    assertThatThrownBy(() -> verifyFailureModes(executor))
+    assertThatThrownBy(() -> verifyFailureModes(executor.definition()))
         .satisfies(
             e -> assertThat(Files.readString(TestingPageTest.PAGE)).contains(e.getMessage()));
   }
@@ -280,7 +291,7 @@ final class FailureModesTest {
         work ->
             work.handOff(tx -> true)
                 .ifThrown(BankTimeout.class, e -> failedWithoutEffect("timeout"))
-                .thenSend(bank::call));
+                .thenSend(key -> succeeded(bank.call(key))));
   }
 
   @Test
@@ -288,7 +299,7 @@ final class FailureModesTest {
     assertMistake(
         Mistake.WRONG_KEY,
         "no fault was injected",
-        work -> work.handOff(tx -> true).thenSend(key -> bank.call(UUID.randomUUID())));
+        work -> work.handOff(tx -> true).thenSend(key -> succeeded(bank.call(UUID.randomUUID()))));
   }
 
   @Test
@@ -302,9 +313,9 @@ final class FailureModesTest {
                 .thenSend(
                     key -> {
                       try {
-                        return bank.call(key);
+                        return succeeded(bank.call(key));
                       } catch (RuntimeException e) {
-                        return "no response";
+                        return succeeded("no response");
                       }
                     }));
   }
@@ -323,7 +334,7 @@ final class FailureModesTest {
                                 work.providerKey(),
                                 work.workId())
                             == 1)
-                .thenSend(bank::call));
+                .thenSend(key -> succeeded(bank.call(key))));
   }
 
   @Test
@@ -331,8 +342,9 @@ final class FailureModesTest {
   void executorWithoutKey_isSafeWithManualResolution() {
     verifyFailureModes(
         new Executor(
-            contract(ProviderSafety.MANUAL_RESOLUTION),
-            work -> work.handOff(tx -> true).thenSend(key -> bank.call())));
+                contract(ProviderSafety.MANUAL_RESOLUTION),
+                work -> work.handOff(tx -> true).thenSend(key -> succeeded(bank.call())))
+            .definition());
   }
 
   @Test
@@ -341,7 +353,7 @@ final class FailureModesTest {
     assertSafe(
         work ->
             work.handOff(tx -> true)
-                .thenSubmit(key -> WorkExit.pending(bank.call(key), Duration.ofDays(14))));
+                .thenSend(key -> WorkExit.pending(bank.call(key), Duration.ofDays(14))));
   }
 
   @Test
@@ -352,8 +364,9 @@ final class FailureModesTest {
         new Executor(
             CONTRACT,
             work ->
-                work.handOff(tx -> true).thenSend(key -> bank.callWith(key, UUID.randomUUID())));
-    assertThatThrownBy(() -> verifyFailureModes(executor))
+                work.handOff(tx -> true)
+                    .thenSend(key -> succeeded(bank.callWith(key, UUID.randomUUID()))));
+    assertThatThrownBy(() -> verifyFailureModes(executor.definition()))
         .hasMessageContainingAll(
             Mistake.CHANGED_PARAMETERS.symptom(), Mistake.KEY_EXPIRED.symptom());
   }
@@ -369,8 +382,14 @@ final class FailureModesTest {
             .retryPolicy(afterThreeDays)
             .idempotencyWindow(Duration.ofDays(7));
     worker.register(
-        new Executor(safeContract, work -> work.handOff(tx -> true).thenSend(bank::call)),
-        new Executor(unsafeContract, work -> work.handOff(tx -> true).thenSend(bank::call)));
+        new Executor(
+                safeContract,
+                work -> work.handOff(tx -> true).thenSend(key -> succeeded(bank.call(key))))
+            .definition(),
+        new Executor(
+                unsafeContract,
+                work -> work.handOff(tx -> true).thenSend(key -> succeeded(bank.call(key))))
+            .definition());
     bank.dropResponse();
     bank.dropResponse();
     UUID safe = worker.run(safeContract.request("safe", "a card")).providerKey();
@@ -384,18 +403,22 @@ final class FailureModesTest {
 
     @Override
     public WorkExit<String> execute(WorkContext<String, String> work) {
-      return work.handOff(tx -> true).thenSend(bank::call);
+      return work.handOff(tx -> true).thenSend(key -> succeeded(bank.call(key)));
     }
 
     @Override
     public void onCompletion(DSLContext tx, Work<String, String> work) {
       throw new IllegalStateException("no such order");
     }
+
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(contract).execute(this).onCompletion(this);
+    }
   }
 
   @Test
   void failingCompletionCallback_isDetected() {
-    assertThatThrownBy(() -> verifyFailureModes(new BrokenCallback(CONTRACT, bank)))
+    assertThatThrownBy(() -> verifyFailureModes(new BrokenCallback(CONTRACT, bank).definition()))
         .hasMessageContaining(Mistake.COMPLETION_FAILED.symptom())
         .hasStackTraceContaining("no such order");
   }
@@ -405,7 +428,7 @@ final class FailureModesTest {
     var definition =
         WorkDefinition.of(CONTRACT)
             .alwaysAuthorized()
-            .send(work -> bank.call(work.providerKey()))
+            .send(work -> succeeded(bank.call(work.providerKey())))
             .onCompletionBatch(
                 (tx, jobs) -> {
                   throw new IllegalStateException("no such order");
@@ -428,8 +451,8 @@ final class FailureModesTest {
             work ->
                 work.handOff(tx -> true)
                     .ifThrown(ClientException.class, e -> failedWithoutEffect("failed"))
-                    .thenSend(bank::call));
-    assertThatThrownBy(() -> verifyFailureModes(executor))
+                    .thenSend(key -> succeeded(bank.call(key))));
+    assertThatThrownBy(() -> verifyFailureModes(executor.definition()))
         .hasMessageContainingAll("ifThrown(ClientException)", "mayThrow");
   }
 
@@ -438,7 +461,8 @@ final class FailureModesTest {
     assertMistake(
         Mistake.SENT_TWICE,
         "no fault was injected",
-        work -> work.handOff(tx -> true).thenSend(key -> bank.call(key) + bank.call(key)));
+        work ->
+            work.handOff(tx -> true).thenSend(key -> succeeded(bank.call(key) + bank.call(key))));
   }
 
   @Test
@@ -466,7 +490,7 @@ final class FailureModesTest {
                       field[0] = work.providerKey();
                       return true;
                     })
-                .thenSend(key -> bank.call(field[0])));
+                .thenSend(key -> succeeded(bank.call(field[0]))));
   }
 
   @Test
@@ -474,7 +498,10 @@ final class FailureModesTest {
   void providerWithoutDeduplication_isDetected() {
     FakeProvider<String> unkeyed = FakeProvider.unkeyed(() -> "ch_1");
     worker.register(
-        new Executor(CONTRACT, work -> work.handOff(tx -> true).thenSend(unkeyed::call)));
+        new Executor(
+                CONTRACT,
+                work -> work.handOff(tx -> true).thenSend(key -> succeeded(unkeyed.call(key))))
+            .definition());
     assertThatThrownBy(
             () -> worker.verifyFailureModes(() -> CONTRACT.request("order-1", "a card"), unkeyed))
         .hasMessageContaining(Mistake.REPEATED_EFFECT.symptom());
@@ -483,15 +510,17 @@ final class FailureModesTest {
   @Test
   void requestThatFailsWithoutInjectedFaults_cannotBeVerified() {
     Executor denied =
-        new Executor(CONTRACT, work -> work.handOff(tx -> false).thenSend(bank::call));
-    assertThatThrownBy(() -> verifyFailureModes(denied))
+        new Executor(
+            CONTRACT, work -> work.handOff(tx -> false).thenSend(key -> succeeded(bank.call(key))));
+    assertThatThrownBy(() -> verifyFailureModes(denied.definition()))
         .hasMessageEndingWith("this one is FAILED (denied)");
   }
 
   @Test
   void executorThatNeverCallsTheFakeProvider_cannotBeVerified() {
-    Executor other = new Executor(CONTRACT, work -> work.handOff(tx -> true).thenSend(key -> ""));
-    assertThatThrownBy(() -> verifyFailureModes(other))
+    Executor other =
+        new Executor(CONTRACT, work -> work.handOff(tx -> true).thenSend(key -> succeeded("")));
+    assertThatThrownBy(() -> verifyFailureModes(other.definition()))
         .hasMessageContaining("has not called this FakeProvider");
   }
 }

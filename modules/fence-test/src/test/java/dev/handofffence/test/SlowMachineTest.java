@@ -7,10 +7,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.CancellationToken;
 import dev.handofffence.Evidence;
+import dev.handofffence.LookupDelay;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
@@ -63,14 +65,15 @@ final class SlowMachineTest {
       this.key = key;
     }
 
-    @Override
-    public WorkContract<String, String> contract() {
-      return WorkContract.of("charge-card", String.class, String.class, safety);
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(WorkContract.of("charge-card", String.class, String.class, safety))
+          .execute(this);
     }
 
     @Override
     public WorkExit<String> execute(WorkContext<String, String> work) {
-      return work.handOff(tx -> true).thenSend(providerKey -> bank.call(key.apply(providerKey)));
+      return work.handOff(tx -> true)
+          .thenSend(providerKey -> WorkExit.succeeded(bank.call(key.apply(providerKey))));
     }
   }
 
@@ -85,19 +88,24 @@ final class SlowMachineTest {
           ? Evidence.applied("ch_1")
           : Evidence.notApplied();
     }
+
+    @Override
+    WorkDefinition<String, String> definition() {
+      return super.definition().reconcile(LookupDelay.atMost(Duration.ofMinutes(5)), this);
+    }
   }
 
   @ParameterizedTest
   @ValueSource(strings = {NEXT_EVENT, DUE_EVENTS})
   void correctExecutor_passes(String query) {
-    verify(new Charge(PROVIDER_KEYED, key -> key), query, LONGER_THAN_A_BACKOFF);
+    verify(new Charge(PROVIDER_KEYED, key -> key).definition(), query, LONGER_THAN_A_BACKOFF);
 
     assertThat(pauses).hasPositiveValue();
   }
 
   @Test
   void correctReconciler_passes() {
-    verify(new ReconciledCharge(), DUE_EVENTS, LONGER_THAN_A_LEASE);
+    verify(new ReconciledCharge().definition(), DUE_EVENTS, LONGER_THAN_A_LEASE);
 
     assertThat(pauses).hasPositiveValue();
   }

@@ -8,6 +8,7 @@ import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
@@ -32,7 +33,8 @@ import org.junit.jupiter.api.Test;
 final class StoreTimeTest {
 
   private static final WorkContract<String, String> CONTRACT =
-      WorkContract.of("send-mail", String.class, String.class, PROVIDER_KEYED);
+      WorkContract.of("send-mail", String.class, String.class, PROVIDER_KEYED)
+          .idempotencyWindow(Duration.ofHours(24));
   private static final List<String> KEYS = List.of("old-epoch", "new-epoch");
 
   /**
@@ -56,7 +58,7 @@ final class StoreTimeTest {
   @Test
   void advance_makesFinishedJobsOldEnoughToPurge(DataSource database) {
     WorkQueue queue = WorkQueue.of(database);
-    TestWorker worker = TestWorker.on(queue, database).register(new Sender());
+    TestWorker worker = TestWorker.on(queue, database).register(new Sender().definition());
     RetentionPolicy policy = RetentionPolicy.of(Duration.ofDays(30), Duration.ofDays(60));
     Supplier<RetentionResult> purge =
         () -> WorkStore.of(database).purge(policy, Duration.ofMinutes(5));
@@ -75,14 +77,13 @@ final class StoreTimeTest {
 
   private static final class Sender implements WorkExecutor<String, String> {
 
-    @Override
-    public WorkContract<String, String> contract() {
-      return CONTRACT;
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(CONTRACT).execute(this);
     }
 
     @Override
     public WorkExit<String> execute(WorkContext<String, String> work) {
-      return work.handOff(tx -> true).thenSend(key -> "sent");
+      return work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded("sent"));
     }
   }
 
@@ -110,7 +111,7 @@ final class StoreTimeTest {
   void advance_keepsEvidenceWithoutAJob(DataSource database, DSLContext db) {
     WorkQueue queue = WorkQueue.of(database);
     TestWorker worker = TestWorker.on(queue, database);
-    worker.register(new TimesOut(CONTRACT));
+    worker.register(new TimesOut(CONTRACT).definition());
     queue.reportOutcome(CONTRACT, "mail-1", Evidence.applied("sent"));
 
     worker.advance(Duration.ofDays(8));
@@ -125,7 +126,7 @@ final class StoreTimeTest {
     TestWorker worker = TestWorker.on(queue, database);
     WorkContract<String, String> manual =
         WorkContract.of("send-letter", String.class, String.class, MANUAL_RESOLUTION);
-    worker.register(new TimesOut(manual));
+    worker.register(new TimesOut(manual).definition());
     worker.run(manual.request("letter-1", "hello"));
     db.execute("update durable.server set system_id = 0");
     db.fetch("select durable.check_server()");
@@ -158,7 +159,11 @@ final class StoreTimeTest {
 
     @Override
     public WorkExit<String> execute(WorkContext<String, String> work) {
-      return work.handOff(tx -> true).thenSubmit(key -> WorkExit.ambiguous("timeout"));
+      return work.handOff(tx -> true).thenSend(key -> WorkExit.ambiguous("timeout"));
+    }
+
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(contract).execute(this);
     }
   }
 }

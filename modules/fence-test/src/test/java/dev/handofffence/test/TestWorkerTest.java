@@ -12,6 +12,7 @@ import dev.handofffence.Schedule;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
@@ -35,7 +36,8 @@ import org.junit.jupiter.api.Test;
 final class TestWorkerTest {
 
   private static final WorkContract<String, String> CONTRACT =
-      WorkContract.of("send-mail", String.class, String.class, PROVIDER_KEYED);
+      WorkContract.of("send-mail", String.class, String.class, PROVIDER_KEYED)
+          .idempotencyWindow(Duration.ofHours(24));
 
   private final FakeProvider<String> provider = FakeProvider.returning(() -> "250 OK");
   private final TestWorker worker;
@@ -48,22 +50,21 @@ final class TestWorkerTest {
 
   private record SendMail(FakeProvider<String> provider) implements WorkExecutor<String, String> {
 
-    @Override
-    public WorkContract<String, String> contract() {
-      return CONTRACT;
+    WorkDefinition<String, String> definition() {
+      return WorkDefinition.of(CONTRACT).execute(this);
     }
 
     @Override
     public WorkExit<String> execute(WorkContext<String, String> work) {
       return work.handOff(tx -> true)
           .ifThrown(UnsupportedOperationException.class, e -> retryBeforeEffect("busy"))
-          .thenSend(provider::call);
+          .thenSend(key -> WorkExit.succeeded(provider.call(key)));
     }
   }
 
   @BeforeEach
   void register() {
-    worker.register(new SendMail(provider));
+    worker.register(new SendMail(provider).definition());
   }
 
   private void failNextCalls(int times) {
@@ -78,7 +79,7 @@ final class TestWorkerTest {
 
   @Test
   void reset_freesKeysAndCommandIdsForTheNextTest(DataSource database) {
-    TestWorker own = TestWorker.on(queue, database).register(new SendMail(provider));
+    TestWorker own = TestWorker.on(queue, database).register(new SendMail(provider).definition());
     for (String text : List.of("first test", "second test")) {
       own.reset();
 
@@ -189,7 +190,7 @@ final class TestWorkerTest {
                       }
                       return true;
                     })
-                .thenSend(provider::call);
+                .thenSend(key -> WorkExit.succeeded(provider.call(key)));
           }
         });
 
@@ -204,7 +205,8 @@ final class TestWorkerTest {
   @Test
   void jobWithoutExecutor_staysDue() {
     WorkContract<String, String> other =
-        WorkContract.of("other", String.class, String.class, PROVIDER_KEYED);
+        WorkContract.of("other", String.class, String.class, PROVIDER_KEYED)
+            .idempotencyWindow(Duration.ofHours(24));
     assertThat(worker.run(other.request("other-1", "hello")).state()).isEqualTo(WorkState.READY);
   }
 

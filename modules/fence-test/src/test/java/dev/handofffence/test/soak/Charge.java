@@ -72,7 +72,7 @@ record Charge(Shop shop, Deployment deployment, Endpoint endpoint, StalledWorker
           handoff
               .ifThrown(ConnectException.class, e -> WorkExit.retryBeforeEffect("refused"))
               .ifThrown(SocketTimeoutException.class, e -> WorkExit.ambiguous("timeout"))
-              .thenSubmit(key -> send(order, key, wasCanceled));
+              .thenSend(key -> send(order, key, wasCanceled));
       shop.journal.log(order, "the attempt returns " + exit.getClass().getSimpleName());
       return exit;
     } finally {

@@ -9,6 +9,7 @@ import dev.handofffence.Schedule;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.operator.AuditInfo;
@@ -138,7 +139,10 @@ final class Shop {
   /** Runs a worker for another contract, which reviews jobs but claims none. */
   void runReviews() {
     var other = WorkContract.of("other", String.class, String.class, IDEMPOTENT);
-    run(Worker.builder(queue).register(WorkDefinition.of(other).alwaysAuthorized().send(w -> "")));
+    run(
+        Worker.builder(queue)
+            .register(
+                WorkDefinition.of(other).alwaysAuthorized().send(w -> WorkExit.succeeded(""))));
   }
 
   private static void run(Worker.Builder worker) {

@@ -3,10 +3,12 @@ package org.example.plain;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 
@@ -15,7 +17,8 @@ public final class SendReceipt implements WorkExecutor<String, Void> {
 
   /** The contract of the receipt jobs. The payload is the recipient's name. */
   public static final WorkContract<String, Void> CONTRACT =
-      WorkContract.of("send-receipt", String.class, Void.class, ProviderSafety.PROVIDER_KEYED);
+      WorkContract.of("send-receipt", String.class, Void.class, ProviderSafety.PROVIDER_KEYED)
+          .idempotencyWindow(Duration.ofHours(24));
 
   private final BiConsumer<UUID, String> provider;
 
@@ -23,9 +26,8 @@ public final class SendReceipt implements WorkExecutor<String, Void> {
     this.provider = provider;
   }
 
-  @Override
-  public WorkContract<String, Void> contract() {
-    return CONTRACT;
+  public WorkDefinition<String, Void> definition() {
+    return WorkDefinition.of(CONTRACT).execute(this);
   }
 
   @Override
@@ -35,7 +37,7 @@ public final class SendReceipt implements WorkExecutor<String, Void> {
         .thenSend(
             key -> {
               provider.accept(key, work.payload());
-              return null;
+              return WorkExit.succeeded(null);
             });
   }
 

@@ -56,7 +56,7 @@ class SendReceiptTest {
   @Test
   void receipt_isSentUnlessTheRecipientOptedOut() {
     Worker.builder(queue)
-        .register(new SendReceipt((key, recipient) -> sent.add(recipient)))
+        .register(new SendReceipt((key, recipient) -> sent.add(recipient)).definition())
         .runOnce(10, Duration.ofMinutes(5));
 
     assertThat(sent).containsExactly("ada");
