@@ -80,7 +80,7 @@ class WorkDefinitionTest {
   }
 
   @Test
-  void submit_choosesTheExit() {
+  void send_choosesTheExit() {
     var definition =
         define(PROVIDER_KEYED)
             .alwaysAuthorized()
@@ -115,8 +115,8 @@ class WorkDefinitionTest {
     var definition =
         define(PROVIDER_KEYED).alwaysAuthorized().send(work -> WorkExit.succeeded(charge(work)));
 
-    assertThat(WorkReconciler.of(definition)).isEmpty();
-    assertThat(WorkCompletionHandler.of(definition)).isEmpty();
+    assertThat(definition.reconciler()).isEmpty();
+    assertThat(definition.completionHandler()).isEmpty();
   }
 
   @Test
@@ -180,6 +180,11 @@ class WorkDefinitionTest {
         WorkContext<String, String> work,
         Handoff<Void, String> handoff) {
       return handoff.thenSend(key -> WorkExit.ambiguous("lost"));
+    }
+
+    @Override
+    public LookupDelay lookupDelay() {
+      return LookupDelay.atMost(Duration.ofMinutes(5));
     }
 
     @Override

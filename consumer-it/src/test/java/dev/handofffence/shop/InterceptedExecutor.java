@@ -3,7 +3,6 @@ package dev.handofffence.shop;
 import dev.handofffence.CancellationSource;
 import dev.handofffence.HandoffFence;
 import dev.handofffence.WorkContext;
-import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import java.lang.reflect.InvocationTargetException;
@@ -26,11 +25,6 @@ record InterceptedExecutor(
     BEFORE_FENCE,
     BEFORE_COMMIT,
     BEFORE_SEND
-  }
-
-  @Override
-  public WorkContract<Payout, String> contract() {
-    return executor.contract();
   }
 
   @Override

@@ -18,6 +18,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
+import dev.handofffence.LookupDelay;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkExit;
 import dev.handofffence.evidence.Bank.Reply;
@@ -81,7 +82,8 @@ class NotFoundTest {
   @Test
   void delay_isThatOfTheReconcilersWorker() {
     shop.attempt(ORDER, TIME_OUT);
-    shop.deploy(Shop.contract(RECONCILE_BEFORE_RETRY).notFoundDelay(Duration.ofDays(2)));
+    shop.lookupDelay = LookupDelay.atMost(Duration.ofDays(2));
+    shop.deploy(Shop.contract(RECONCILE_BEFORE_RETRY));
 
     assertRuledOutAfter(Duration.ofDays(2));
   }

@@ -6,22 +6,20 @@ import static dev.handofffence.WorkState.FAILED;
 import static dev.handofffence.evidence.Bank.Reply.UNAVAILABLE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.CancellationToken;
 import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
+import dev.handofffence.LookupDelay;
 import dev.handofffence.OutcomeStatus;
 import dev.handofffence.Provider;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.Work;
-import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
-import dev.handofffence.WorkReconciler;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.WorkState;
 import dev.handofffence.evidence.Bank.Operation;
@@ -120,6 +118,8 @@ final class Shop implements AutoCloseable {
 
   /** Whether the executor of new workers has a completion callback. */
   boolean handlesCompletion = true;
+
+  LookupDelay lookupDelay = Declarations.LOOKUP_DELAY;
 
   /** Whether the executor calls {@code thenSend} instead of {@code thenSend}. */
   volatile boolean usesThenSend;
@@ -573,33 +573,24 @@ final class Shop implements AutoCloseable {
   // Executors
 
   private WorkDefinition<String, String> executor(boolean withReconciler, Runnable beforeSend) {
-    if (withReconciler) {
-      return handlesCompletion
-          ? new ReconcilingNotifiedCharge(beforeSend).definition()
-          : new ReconcilingCharge(beforeSend).definition();
+    Optional<String> declaredAccount = account;
+    var definition =
+        WorkDefinition.of(deployed)
+            .execute(new Charge(beforeSend))
+            .account(scope -> declaredAccount);
+    if (withReconciler && deployed.providerSafety() != ProviderSafety.MANUAL_RESOLUTION) {
+      definition = definition.reconcile(lookupDelay, (work, cancellation) -> lookUp(work));
     }
-    return handlesCompletion
-        ? new NotifiedCharge(beforeSend).definition()
-        : new Charge(beforeSend).definition();
+    return handlesCompletion ? definition.onCompletion(this::onCompletion) : definition;
   }
 
   private class Charge implements WorkExecutor<String, String> {
     private final WorkContract<String, String> contract = deployed;
-    private final Optional<String> declaredAccount = account;
     private final Bank destination = currentBank();
     private final Runnable beforeSend;
 
     Charge(Runnable beforeSend) {
       this.beforeSend = beforeSend;
-    }
-
-    WorkDefinition<String, String> definition() {
-      return WorkDefinition.of(contract).execute(this);
-    }
-
-    @Override
-    public Optional<String> account(String scope) {
-      return declaredAccount;
     }
 
     @Override
@@ -642,58 +633,13 @@ final class Shop implements AutoCloseable {
     }
   }
 
-  private class NotifiedCharge extends Charge implements WorkCompletionHandler<String, String> {
-    NotifiedCharge(Runnable beforeSend) {
-      super(beforeSend);
-    }
-
-    @Override
-    public void onCompletion(DSLContext tx, Work<String, String> work) {
-      beforeCallback.run();
-      tx.execute(
-          "INSERT INTO public.callback_log (name, state, effect) VALUES (?, ?, ?)",
-          work.payload(),
-          work.state().name(),
-          work.effect().name());
-    }
-
-    @Override
-    WorkDefinition<String, String> definition() {
-      return super.definition().onCompletion(this);
-    }
-  }
-
-  private final class ReconcilingCharge extends Charge implements WorkReconciler<String, String> {
-    ReconcilingCharge(Runnable beforeSend) {
-      super(beforeSend);
-    }
-
-    @Override
-    public Evidence<String> reconcile(Work<String, String> work, CancellationToken cancellation) {
-      return lookUp(work);
-    }
-
-    @Override
-    WorkDefinition<String, String> definition() {
-      return Declarations.withReconciler(super.definition(), this);
-    }
-  }
-
-  private final class ReconcilingNotifiedCharge extends NotifiedCharge
-      implements WorkReconciler<String, String> {
-    ReconcilingNotifiedCharge(Runnable beforeSend) {
-      super(beforeSend);
-    }
-
-    @Override
-    public Evidence<String> reconcile(Work<String, String> work, CancellationToken cancellation) {
-      return lookUp(work);
-    }
-
-    @Override
-    WorkDefinition<String, String> definition() {
-      return Declarations.withReconciler(super.definition(), this);
-    }
+  private void onCompletion(DSLContext tx, Work<String, String> work) {
+    beforeCallback.run();
+    tx.execute(
+        "INSERT INTO public.callback_log (name, state, effect) VALUES (?, ?, ?)",
+        work.payload(),
+        work.state().name(),
+        work.effect().name());
   }
 
   /** Looks up the job's reference if it has one, and otherwise searches by its provider key. */

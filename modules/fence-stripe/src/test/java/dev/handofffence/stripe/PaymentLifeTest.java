@@ -14,6 +14,7 @@ import com.stripe.param.PaymentIntentCaptureParams;
 import com.stripe.param.PaymentIntentCreateParams.CaptureMethod;
 import dev.handofffence.Effect;
 import dev.handofffence.Handoff;
+import dev.handofffence.LookupDelay;
 import dev.handofffence.ProviderAdapter;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
@@ -358,6 +359,11 @@ class PaymentLifeTest extends StripeFixture {
     @Override
     public Optional<String> account(String scope) {
       return wrapped.account(scope);
+    }
+
+    @Override
+    public LookupDelay lookupDelay() {
+      return wrapped.lookupDelay();
     }
 
     @Override

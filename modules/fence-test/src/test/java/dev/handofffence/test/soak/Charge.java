@@ -1,6 +1,7 @@
 package dev.handofffence.test.soak;
 
 import dev.handofffence.Handoff;
+import dev.handofffence.LookupDelay;
 import dev.handofffence.ProviderAdapter;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContext;
@@ -50,6 +51,11 @@ record Charge(Shop shop, Deployment deployment, Endpoint endpoint, StalledWorker
 
   @Override
   public void checkContract(WorkContract<String, String> contract) {}
+
+  @Override
+  public LookupDelay lookupDelay() {
+    return LookupDelay.atMost(Duration.ofMinutes(5));
+  }
 
   @Override
   public Optional<WorkReconciler<String, String>> reconciler() {
