@@ -1,6 +1,7 @@
 package dev.handofffence.mail;
 
 import dev.handofffence.Handoff;
+import dev.handofffence.LookupDelay;
 import dev.handofffence.ProviderAdapter;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContext;
@@ -30,6 +31,11 @@ record MailAdapter<P>(MailServer server, MailServer.Composer<P> composer)
   @Override
   public Optional<String> account(String scope) {
     return Optional.empty();
+  }
+
+  @Override
+  public LookupDelay lookupDelay() {
+    return LookupDelay.unbounded();
   }
 
   @Override

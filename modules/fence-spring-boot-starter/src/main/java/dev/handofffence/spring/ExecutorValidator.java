@@ -3,11 +3,15 @@ package dev.handofffence.spring;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
+import dev.handofffence.worker.Worker;
 import java.lang.reflect.Method;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
 import org.springframework.util.ClassUtils;
 
@@ -19,18 +23,71 @@ final class ExecutorValidator {
 
   private ExecutorValidator() {}
 
+  static void validate(ConfigurableListableBeanFactory beans) {
+    rejectIncompleteDefinitions(beans);
+    Map<String, ?> executors = beans.getBeansOfType(WorkExecutor.class);
+    rejectTransactional(executors);
+    rejectUnused(executors, beans);
+  }
+
+  /**
+   * Fails if no definition uses an executor, whose jobs would then never run. A lambda or a
+   * decorator can hide the executor, so it also counts as used if a definition or a worker depends
+   * on its bean.
+   */
+  private static void rejectUnused(
+      Map<String, ?> executors, ConfigurableListableBeanFactory beans) {
+    if (executors.isEmpty()) {
+      return;
+    }
+    var definitions = beans.getBeansOfType(WorkDefinition.class);
+    Set<String> used = new HashSet<>();
+    definitions.keySet().forEach(name -> addWithDependencies(name, beans, used));
+    for (Class<?> type : List.of(Worker.class, WorkerCustomizer.class)) {
+      beans.getBeansOfType(type).keySet().forEach(name -> addWithDependencies(name, beans, used));
+    }
+    executors.forEach(
+        (name, executor) -> {
+          if (!used.contains(name)
+              && definitions.values().stream()
+                  .noneMatch(each -> executor.equals(each.executor()))) {
+            throw new SetupException(
+                "No WorkDefinition uses the executor '" + name + "', so it would never run.",
+                "Add a @Bean method that takes the executor as a parameter and returns"
+                    + " WorkDefinition.of(contract).execute(executor).");
+          }
+        });
+  }
+
+  private static void addWithDependencies(
+      String name, ConfigurableListableBeanFactory beans, Set<String> used) {
+    if (!used.add(name)) {
+      return;
+    }
+    for (String dependency : beans.getDependenciesForBean(name)) {
+      addWithDependencies(dependency, beans, used);
+    }
+    String factory =
+        beans.containsBeanDefinition(name)
+            ? beans.getBeanDefinition(name).getFactoryBeanName()
+            : null;
+    if (factory != null) {
+      addWithDependencies(factory, beans, used);
+    }
+  }
+
   /**
    * Fails if a bean is a definition without its provider call. That compiles if the bean's type is
    * inferred, as in Kotlin, and its jobs would never run.
    */
-  static void rejectIncompleteDefinitions(ListableBeanFactory beans) {
+  private static void rejectIncompleteDefinitions(ListableBeanFactory beans) {
     for (Class<?> step :
         List.of(WorkDefinition.AuthorizationStep.class, WorkDefinition.CallStep.class)) {
       String[] names = beans.getBeanNamesForType(step);
       if (names.length > 0) {
         throw new SetupException(
             "The bean '" + names[0] + "' is a WorkDefinition without a provider call.",
-            "Complete it with authorize(..) and then send(..), submit(..) or sendWith(..).");
+            "Complete it with authorize(..) and then send(..) or sendWith(..), or with execute(..).");
       }
     }
   }
@@ -39,7 +96,7 @@ final class ExecutorValidator {
    * Fails if an executor is {@code @Transactional}. A transaction around the whole attempt would
    * hold its locks during the provider call.
    */
-  static void rejectTransactional(Map<String, WorkExecutor<?, ?>> executors) {
+  private static void rejectTransactional(Map<String, ?> executors) {
     var transactions = new AnnotationTransactionAttributeSource(false);
     executors.forEach(
         (name, executor) -> {

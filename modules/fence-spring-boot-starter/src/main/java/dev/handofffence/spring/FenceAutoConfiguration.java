@@ -3,7 +3,7 @@ package dev.handofffence.spring;
 import dev.handofffence.Encryption;
 import dev.handofffence.ErrorRedactor;
 import dev.handofffence.Schedule;
-import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkListener;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.operator.WorkOperator;
@@ -12,16 +12,16 @@ import dev.handofffence.spring.FenceProperties.Retention;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
-import java.util.Map;
+import java.util.List;
 import java.util.Optional;
 import javax.sql.DataSource;
 import org.jooq.Configuration;
 import org.jooq.DSLContext;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
-import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -80,8 +80,8 @@ class FenceAutoConfiguration {
   }
 
   @Bean
-  SmartInitializingSingleton fenceDefinitionCheck(ListableBeanFactory beans) {
-    return () -> ExecutorValidator.rejectIncompleteDefinitions(beans);
+  SmartInitializingSingleton fenceDefinitionCheck(ConfigurableListableBeanFactory beans) {
+    return () -> ExecutorValidator.validate(beans);
   }
 
   @Bean
@@ -130,7 +130,7 @@ class FenceAutoConfiguration {
   }
 
   @Bean
-  @ConditionalOnBean(WorkExecutor.class)
+  @ConditionalOnBean(WorkDefinition.class)
   @ConditionalOnMissingBean(Worker.class)
   @Nullable ManagedWorker worker(
       Readiness readiness,
@@ -141,20 +141,19 @@ class FenceAutoConfiguration {
       ObjectProvider<Schedule> schedules,
       ObjectProvider<LifecycleProperties> lifecycle,
       ObjectProvider<WorkerCustomizer> customizers,
-      Map<String, WorkExecutor<?, ?>> executors) {
+      List<WorkDefinition<?, ?>> definitions) {
     if (!properties.worker().enabled()) {
       return null;
     }
-    ExecutorValidator.rejectTransactional(executors);
     // Report a missing transaction manager at startup instead of at the first handoff.
     TransactionManagers.of(fenceDatabase.source(), managers);
     Worker.Builder worker =
         Worker.builder(queue)
-            .register(executors.values().toArray(new WorkExecutor<?, ?>[0]))
+            .register(definitions.toArray(new WorkDefinition<?, ?>[0]))
             .schedule(schedules.stream().toArray(Schedule[]::new));
     properties
         .providers()
-        .forEach((name, limits) -> worker.mergeProvider(limits.applyTo(name, executors.values())));
+        .forEach((name, limits) -> worker.mergeProvider(limits.applyTo(name, definitions)));
     Duration shutdownPhase =
         lifecycle.getIfAvailable(LifecycleProperties::new).getTimeoutPerShutdownPhase();
     properties.worker().applyTo(worker, shutdownPhase);

@@ -1,7 +1,7 @@
 /**
  * Spring Boot auto-configuration for the queue, worker, console, health checks and telemetry. The
- * starter provides a {@code WorkQueue} bean, and runs a worker for all {@code WorkExecutor} beans.
- * Jobs that you enqueue join the current Spring transaction.
+ * starter provides a {@code WorkQueue} bean, and runs a worker for all {@code WorkDefinition}
+ * beans. Jobs that you enqueue join the current Spring transaction.
  *
  * <pre><code>
  * &#64;Transactional

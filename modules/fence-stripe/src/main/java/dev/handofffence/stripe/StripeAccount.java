@@ -39,7 +39,7 @@ public final class StripeAccount extends StripeAdapters {
    * (https://docs.stripe.com/error-low-level#server-errors). It names no time limit, so the hour is
    * this module's choice.
    */
-  static final Duration NOT_FOUND_DELAY = Duration.ofHours(1);
+  static final Duration LOOKUP_DELAY = Duration.ofHours(1);
 
   private static final System.Logger LOG = System.getLogger(StripeAccount.class.getName());
 
@@ -86,8 +86,7 @@ public final class StripeAccount extends StripeAdapters {
 
   /**
    * Creates the contract of a Stripe job. It is {@link ProviderSafety#PROVIDER_KEYED}, belongs to
-   * the provider {@code stripe}, and waits one hour before a lookup that finds nothing counts as
-   * proof.
+   * the provider {@code stripe}, and has Stripe's idempotency window of 24 hours.
    *
    * @param <P> the payload type
    * @param name the contract name, as for {@link WorkContract#of(String, Class, Class,
@@ -99,7 +98,7 @@ public final class StripeAccount extends StripeAdapters {
   public static <P> WorkContract<P, String> contract(String name, Class<P> payload) {
     return WorkContract.of(name, payload, String.class, ProviderSafety.PROVIDER_KEYED)
         .provider(Provider.named("stripe"))
-        .notFoundDelay(NOT_FOUND_DELAY);
+        .idempotencyWindow(KEY_LIFETIME);
   }
 
   /**

@@ -9,6 +9,7 @@ import com.stripe.net.RequestOptions;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.Evidence;
 import dev.handofffence.Handoff;
+import dev.handofffence.LookupDelay;
 import dev.handofffence.ProviderAdapter;
 import dev.handofffence.SendCheck;
 import dev.handofffence.Work;
@@ -40,10 +41,10 @@ record StripeAdapter<P>(
             .idempotencyWindow()
             .filter(window -> window.compareTo(StripeAccount.KEY_LIFETIME) <= 0)
             .isPresent();
-    if (!fitsKeyLifetime || contract.notFoundDelay().compareTo(StripeAccount.NOT_FOUND_DELAY) < 0) {
+    if (!fitsKeyLifetime) {
       throw StripeAccount.invalid(
-          ("contract %s must be PROVIDER_KEYED with an idempotencyWindow of at most 24 hours and a"
-                  + " notFoundDelay of at least 1 hour; create it with StripeAccount.contract(..)")
+          ("contract %s must be PROVIDER_KEYED with an idempotencyWindow of at most 24 hours;"
+                  + " create it with StripeAccount.contract(..)")
               .formatted(contract.name()));
     }
   }
@@ -138,6 +139,11 @@ record StripeAdapter<P>(
   private static Duration retryAfter(Transport transport) {
     String seconds = transport.header("Retry-After");
     return Duration.ofSeconds(seconds.matches("\\d{1,9}") ? Long.parseLong(seconds) : 2);
+  }
+
+  @Override
+  public LookupDelay lookupDelay() {
+    return LookupDelay.atMost(StripeAccount.LOOKUP_DELAY);
   }
 
   @Override

@@ -10,7 +10,6 @@ import dev.handofffence.FenceException;
 import dev.handofffence.OutcomeStatus;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
-import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkQueue;
 import java.io.IOException;
 import java.io.InputStream;
@@ -95,7 +94,7 @@ public final class StripeWebhook {
       WorkQueue queue,
       StripeAccount account,
       String secret,
-      List<? extends WorkExecutor<?, ?>> definitions) {
+      List<? extends WorkDefinition<?, ?>> definitions) {
     String random = requireNonNull(secret, "secret").replaceFirst("^whsec_", "");
     if (!secret.matches("whsec_[\\w+/=-]{32,}") || random.chars().distinct().count() < 8) {
       throw StripeAccount.invalid(
@@ -111,9 +110,9 @@ public final class StripeWebhook {
 
   /** A wrapper of an adapter passes on its reconciler, which is the adapter itself. */
   @SuppressWarnings("unchecked") // the result of a Stripe adapter is a string
-  private static Optional<JobType> typeOf(WorkExecutor<?, ?> executor) {
-    return executor instanceof WorkDefinition<?, ?> definition
-            && definition.adapter().reconciler().orElse(null) instanceof StripeAdapter<?> adapter
+  private static Optional<JobType> typeOf(WorkDefinition<?, ?> definition) {
+    return definition.adapter().flatMap(each -> each.reconciler()).orElse(null)
+            instanceof StripeAdapter<?> adapter
         ? Optional.of(new JobType((WorkContract<?, String>) definition.contract(), adapter))
         : Optional.empty();
   }

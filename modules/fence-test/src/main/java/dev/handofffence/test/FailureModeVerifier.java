@@ -4,9 +4,8 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
-import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
-import dev.handofffence.WorkReconciler;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.WorkState;
 import java.time.Duration;
@@ -47,13 +46,15 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
     this.requests = requests;
     this.provider = provider;
     this.contract = requests.get().contract();
-    WorkExecutor<P, R> executor = applicationWorker.executor(contract);
+    WorkDefinition<P, R> definition = applicationWorker.definition(contract);
     this.hasReconciler =
-        WorkReconciler.of(executor).isPresent()
+        definition.reconciler().isPresent()
             && contract.providerSafety() != ProviderSafety.MANUAL_RESOLUTION;
     storeTime.attach(provider);
     this.worker =
-        applicationWorker.ignoringEarlyStops().register(RecordingExecutor.of(executor, () -> run));
+        applicationWorker
+            .ignoringEarlyStops()
+            .register(RecordingExecutor.around(definition, () -> run));
     this.faults = new Faults(queue, contract, storeTime, this);
   }
 

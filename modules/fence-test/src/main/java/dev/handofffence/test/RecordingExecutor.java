@@ -3,35 +3,45 @@ package dev.handofffence.test;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.Evidence;
 import dev.handofffence.Provider;
+import dev.handofffence.ProviderSafety;
 import dev.handofffence.Work;
 import dev.handofffence.WorkBatchCompletionHandler;
 import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
-import dev.handofffence.WorkReconciler;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Supplier;
 import org.jooq.DSLContext;
 
 /** Wraps the executor under test to record its attempts and inject faults into them. */
-class RecordingExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandler<P, R> {
+final class RecordingExecutor<P, R> implements WorkExecutor<P, R> {
 
+  private final WorkDefinition<P, R> definition;
   private final WorkExecutor<P, R> delegate;
-  final Supplier<ScenarioRun> currentRun;
+  private final Supplier<ScenarioRun> currentRun;
 
-  private RecordingExecutor(WorkExecutor<P, R> delegate, Supplier<ScenarioRun> currentRun) {
-    this.delegate = delegate;
+  private RecordingExecutor(WorkDefinition<P, R> definition, Supplier<ScenarioRun> currentRun) {
+    this.definition = definition;
+    this.delegate = definition.executor();
     this.currentRun = currentRun;
   }
 
-  static <P, R> WorkExecutor<P, R> of(
-      WorkExecutor<P, R> delegate, Supplier<ScenarioRun> currentRun) {
-    return WorkReconciler.of(delegate).isPresent()
-        ? new Reconciling<>(delegate, currentRun)
-        : new RecordingExecutor<>(delegate, currentRun);
+  /** Returns a definition that records its calls. It must repeat every setting of the original. */
+  static <P, R> WorkDefinition<P, R> around(
+      WorkDefinition<P, R> original, Supplier<ScenarioRun> currentRun) {
+    var recorder = new RecordingExecutor<>(original, currentRun);
+    WorkDefinition<P, R> recorded =
+        WorkDefinition.of(recorder.contract())
+            .execute(recorder)
+            .account(original::accountOf)
+            .onCompletion(recorder::onCompletion);
+    return original.reconciler().isPresent()
+            && original.contract().providerSafety() != ProviderSafety.MANUAL_RESOLUTION
+        ? recorded.reconcile(original.lookupDelay(), recorder::reconcile)
+        : recorded;
   }
 
   /**
@@ -40,9 +50,8 @@ class RecordingExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandl
    * delay the second one. The replacement has a different name, because other contracts may still
    * declare limits under the original name.
    */
-  @Override
-  public WorkContract<P, R> contract() {
-    WorkContract<P, R> declared = delegate.contract();
+  private WorkContract<P, R> contract() {
+    WorkContract<P, R> declared = definition.contract();
     return declared
         .provider()
         .map(
@@ -51,11 +60,6 @@ class RecordingExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandl
                     .provider(Provider.named("failure-modes"))
                     .destination(declared.destination()))
         .orElse(declared);
-  }
-
-  @Override
-  public Optional<String> account(String scope) {
-    return delegate.account(scope);
   }
 
   @Override
@@ -77,10 +81,9 @@ class RecordingExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandl
     }
   }
 
-  @Override
-  public void onCompletion(DSLContext tx, Work<P, R> work) throws Exception {
-    WorkCompletionHandler<P, R> single = WorkCompletionHandler.of(delegate).orElse(null);
-    WorkBatchCompletionHandler<P, R> batch = WorkBatchCompletionHandler.of(delegate).orElse(null);
+  private void onCompletion(DSLContext tx, Work<P, R> work) throws Exception {
+    WorkCompletionHandler<P, R> single = definition.completionHandler().orElse(null);
+    WorkBatchCompletionHandler<P, R> batch = definition.batchCompletionHandler().orElse(null);
     try {
       if (single != null) {
         single.onCompletion(tx, work);
@@ -93,27 +96,11 @@ class RecordingExecutor<P, R> implements WorkExecutor<P, R>, WorkCompletionHandl
     }
   }
 
-  /**
-   * The wrapper for an executor that is also a reconciler. It is a separate class because the
-   * worker finds reconcilers with {@code instanceof}.
-   */
-  private static final class Reconciling<P, R> extends RecordingExecutor<P, R>
-      implements WorkReconciler<P, R> {
-
-    private final WorkReconciler<P, R> reconciler;
-
-    Reconciling(WorkExecutor<P, R> delegate, Supplier<ScenarioRun> currentRun) {
-      super(delegate, currentRun);
-      this.reconciler = WorkReconciler.of(delegate).orElseThrow();
-    }
-
-    @Override
-    public Evidence<R> reconcile(Work<P, R> work, CancellationToken cancellation) throws Exception {
-      // The reconciler's delay outlasts a request in flight. No scenario advances the clock that
-      // far during an attempt, so only a pause of the test's own machine can get here that early.
-      return currentRun.get().isRunning(work.workId())
-          ? Evidence.unknown()
-          : reconciler.reconcile(work, cancellation);
-    }
+  private Evidence<R> reconcile(Work<P, R> work, CancellationToken cancellation) throws Exception {
+    // The reconciler's delay outlasts a request in flight. No scenario advances the clock that
+    // far during an attempt, so only a pause of the test's own machine can get here that early.
+    return currentRun.get().isRunning(work.workId())
+        ? Evidence.unknown()
+        : definition.reconciler().orElseThrow().reconcile(work, cancellation);
   }
 }

@@ -2,7 +2,7 @@ package dev.handofffence.test;
 
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
-import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkRequest;
 import java.time.Duration;
@@ -16,7 +16,7 @@ import org.jooq.Configuration;
  * #runDue}. Such a call blocks until nothing is due. Not thread-safe.
  *
  * <pre>{@code
- * worker.register(executor);
+ * worker.register(definition);
  * bank.dropResponse();
  * worker.run(request);
  * worker.advance(Duration.ofMinutes(1)); // runs the retry
@@ -29,19 +29,19 @@ public interface TestWorker {
    *
    * @param queue the queue under test
    * @param owner connects as the owner of the library's schema
-   * @return a worker with no executors
+   * @return a worker with no definitions
    */
   static TestWorker on(WorkQueue queue, DataSource owner) {
     return new ManualWorker(queue, owner, new StoreTime(owner));
   }
 
   /**
-   * Registers executors, replacing earlier ones for the same contracts.
+   * Registers definitions, replacing earlier ones for the same contracts.
    *
-   * @param executors the executors to register
+   * @param definitions the definitions to register
    * @return this worker
    */
-  TestWorker register(WorkExecutor<?, ?>... executors);
+  TestWorker register(WorkDefinition<?, ?>... definitions);
 
   /**
    * Enqueues and commits a job, then runs everything that is due.
@@ -68,8 +68,9 @@ public interface TestWorker {
 
   /**
    * Deletes all jobs, their keys and history, and all schedules, pauses and provider states. Scopes
-   * and registered executors remain. {@link FenceTest} does this before each test. Call it yourself
-   * if the worker comes from {@link #on}, because the library's tables cannot be truncated.
+   * and registered definitions remain. {@link FenceTest} does this before each test. Call it
+   * yourself if the worker comes from {@link #on}, because the library's tables cannot be
+   * truncated.
    */
   void reset();
 
@@ -106,7 +107,7 @@ public interface TestWorker {
    * @param provider the provider that the executor calls
    * @throws AssertionError listing each bug found in the executor, the scenario that revealed it
    *     and the fix
-   * @throws IllegalStateException if no executor is registered for the contract
+   * @throws IllegalStateException if no definition is registered for the contract
    */
   <P, R> void verifyFailureModes(WorkRequest<P, R> request, FakeProvider<?> provider);
 
@@ -120,7 +121,7 @@ public interface TestWorker {
    * @param provider the provider that the executor calls
    * @throws AssertionError listing each bug found in the executor, the scenario that revealed it
    *     and the fix
-   * @throws IllegalStateException if no executor is registered for the contract
+   * @throws IllegalStateException if no definition is registered for the contract
    */
   <P, R> void verifyFailureModes(Supplier<WorkRequest<P, R>> requests, FakeProvider<?> provider);
 }
