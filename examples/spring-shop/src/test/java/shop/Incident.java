@@ -132,7 +132,10 @@ final class Incident {
   }
 
   private static WorkContract<Integer, String> contract(String name, ProviderSafety safety) {
-    return WorkContract.of(name, Integer.class, String.class, safety).retryPolicy(RETRY);
+    var contract = WorkContract.of(name, Integer.class, String.class, safety).retryPolicy(RETRY);
+    return safety == ProviderSafety.PROVIDER_KEYED
+        ? contract.idempotencyWindow(Duration.ofHours(24))
+        : contract;
   }
 
   private static class SimulatedExecutor implements WorkExecutor<Integer, String> {

@@ -62,10 +62,6 @@ class ApiMisuseTest {
         private final HttpClient provider = HttpClient.newHttpClient();
         private final HttpRequest charge = HttpRequest.newBuilder(URI.create("http://bank")).build();
 
-        WorkDefinition<String, String> definition() {
-      return WorkDefinition.of(WorkContract.of("charge", String.class, String.class, ProviderSafety.PROVIDER_KEYED).idempotencyWindow(Duration.ofHours(24))).execute(this);
-    }
-
         @Override
         public WorkExit<String> execute(WorkContext<String, String> work) throws Exception {
           String card = "none";

@@ -171,7 +171,7 @@ class CallFailuresTest {
       }
       try (Worker worker =
           APPLICATION
-              .worker(WorkQueue.of(pool), hanging, other)
+              .worker(WorkQueue.of(pool), hanging.definition(), other.definition())
               .stallThreshold(Duration.ofHours(1))
               .drainTimeout(Duration.ZERO)
               .start()) {
@@ -215,7 +215,9 @@ class CallFailuresTest {
       Handler hanging = new Handler((tx, work) -> read(silent));
       UUID work = store.enqueue(hanging.contract);
       Worker.Builder worker =
-          APPLICATION.worker(WorkQueue.of(pool), hanging).stallThreshold(Duration.ofMillis(500));
+          APPLICATION
+              .worker(WorkQueue.of(pool), hanging.definition())
+              .stallThreshold(Duration.ofMillis(500));
 
       until(
           () -> {
@@ -243,7 +245,7 @@ class CallFailuresTest {
               }
             });
     UUID work = store.enqueue(handler.contract);
-    Worker.Builder worker = APPLICATION.worker(queue(Throwable::getMessage), handler);
+    Worker.Builder worker = APPLICATION.worker(queue(Throwable::getMessage), handler.definition());
     run(worker);
 
     assertThat(errors(work).get(0).stackTrace()).contains("division by zero");
@@ -276,7 +278,9 @@ class CallFailuresTest {
     Handler handler = new Handler((tx, work) -> tx.connection(Connection::rollback));
     UUID work = store.enqueue(handler.contract);
 
-    run(APPLICATION.worker(APPLICATION.queue(APPLICATION.jooqTransactions()), handler));
+    run(
+        APPLICATION.worker(
+            APPLICATION.queue(APPLICATION.jooqTransactions()), handler.definition()));
 
     assertThat(errors(work).get(0).message()).contains("must not commit or roll back");
   }

@@ -99,8 +99,8 @@ class CompletionCallbackTest {
         new RecordingExecutor(ProviderSafety.PROVIDER_KEYED, WorkExit.succeeded("sent"));
     UUID work = application.store.enqueue(executor.contract);
 
-    assertThat(run(executor.definition()).finished()).isEqualTo(1);
-    run(executor.definition());
+    assertThat(run(executor).finished()).isEqualTo(1);
+    run(executor);
 
     assertThat(completions(work)).containsExactly("SUCCEEDED sent");
   }
@@ -112,8 +112,8 @@ class CompletionCallbackTest {
             ProviderSafety.PROVIDER_KEYED, WorkExit.failedWithoutEffect("card_declined"));
     UUID work = application.store.enqueue(executor.contract);
 
-    run(executor.definition());
-    run(executor.definition());
+    run(executor);
+    run(executor);
 
     assertThat(completions(work)).containsExactly("FAILED card_declined");
   }
@@ -126,8 +126,8 @@ class CompletionCallbackTest {
     UUID work = enqueue(executor, request -> executor.contract.request(key, "a note"));
 
     application.queue().cancel(executor.contract, key);
-    run(executor.definition());
-    run(executor.definition());
+    run(executor);
+    run(executor);
 
     assertThat(completions(work)).singleElement().asString().startsWith("CANCELED");
   }
@@ -139,8 +139,8 @@ class CompletionCallbackTest {
     UUID work = application.store.enqueue(executor.contract);
 
     application.store.passDeadline(work);
-    run(executor.definition());
-    run(executor.definition());
+    run(executor);
+    run(executor);
 
     assertThat(completions(work)).singleElement().asString().startsWith("FAILED");
   }
@@ -150,12 +150,12 @@ class CompletionCallbackTest {
     RecordingExecutor executor =
         new RecordingExecutor(ProviderSafety.MANUAL_RESOLUTION, WorkExit.ambiguous("lost"));
     UUID work = application.store.enqueue(executor.contract);
-    run(executor.definition());
+    run(executor);
     assertThat(completions(work)).as("a suspended job is not finished").isEmpty();
 
     operator().resolve(WorkFilter.byId(work), Evidence.applied("ch_17"), audit());
-    run(executor.definition());
-    run(executor.definition());
+    run(executor);
+    run(executor);
 
     assertThat(completions(work)).containsExactly("SUCCEEDED ch_17");
   }
@@ -166,12 +166,12 @@ class CompletionCallbackTest {
         new RecordingExecutor(ProviderSafety.MANUAL_RESOLUTION, WorkExit.ambiguous("lost"));
     String scope = Store.newScope();
     UUID work = application.store.enqueue(scope, executor.contract, request -> request);
-    run(executor.definition());
+    run(executor);
 
     operator().disableScope(scope, audit());
     operator().resolve(WorkFilter.byId(work), Evidence.applied("ch_18"), audit());
-    run(executor.definition());
-    run(executor.definition());
+    run(executor);
+    run(executor);
 
     assertThat(completions(work)).containsExactly("SUCCEEDED ch_18");
   }
@@ -184,14 +184,14 @@ class CompletionCallbackTest {
     UUID work = application.store.enqueue(executor.contract);
     remainingFailures.set(ALWAYS_FAIL);
 
-    run(executor.definition());
+    run(executor);
     int failed = calls.size();
     assertThat(failed).isPositive();
     assertThat(completions(work)).isEmpty();
     remainingFailures.set(0);
     rescheduleEvents("0");
-    run(executor.definition());
-    run(executor.definition());
+    run(executor);
+    run(executor);
 
     assertThat(calls).hasSize(failed + 1);
     assertThat(completions(work)).containsExactly("SUCCEEDED sent");
@@ -203,12 +203,12 @@ class CompletionCallbackTest {
         new RecordingExecutor(
             ProviderSafety.PROVIDER_KEYED, WorkExit.failedWithoutEffect("no_money"));
     UUID work = application.store.enqueue(executor.contract);
-    run(executor.definition());
+    run(executor);
 
     executor.exit = WorkExit.succeeded("sent");
     operator().retry(WorkFilter.byId(work), audit());
-    run(executor.definition());
-    run(executor.definition());
+    run(executor);
+    run(executor);
 
     assertThat(completions(work)).containsExactlyInAnyOrder("FAILED no_money", "SUCCEEDED sent");
   }
@@ -224,15 +224,15 @@ class CompletionCallbackTest {
             ProviderSafety.PROVIDER_KEYED, WorkExit.failedWithoutEffect("no_money"));
     UUID work = application.store.enqueue(executor.contract);
     remainingFailures.set(ALWAYS_FAIL);
-    run(executor.definition());
+    run(executor);
     remainingFailures.set(0);
     rescheduleEvents("1 day");
 
     executor.exit = WorkExit.succeeded("sent");
     operator().retry(WorkFilter.byId(work), audit());
-    run(executor.definition());
+    run(executor);
     rescheduleEvents("0");
-    run(executor.definition());
+    run(executor);
 
     assertThat(completions(work)).containsExactly("SUCCEEDED sent");
   }
@@ -255,10 +255,10 @@ class CompletionCallbackTest {
           }
         };
     UUID work = application.store.enqueue(executor.contract);
-    Background<RunResult> first = Background.start(() -> run(executor.definition()));
+    Background<RunResult> first = Background.start(() -> run(executor));
     entered.await();
 
-    assertThat(run(executor.definition()).stoppedBy()).isEmpty();
+    assertThat(run(executor).stoppedBy()).isEmpty();
 
     assertThat(calls).hasSize(1);
     proceed.countDown();
@@ -283,11 +283,11 @@ class CompletionCallbackTest {
     remainingFailures.set(ALWAYS_FAIL);
     enqueue(executor, request -> executor.contract.request("chained", "a note"));
 
-    run(executor.definition());
+    run(executor);
     remainingFailures.set(0);
     assertThat(application.queue().find(next, "after-chained")).isEmpty();
     rescheduleEvents("0");
-    run(executor.definition());
+    run(executor);
 
     assertThat(application.queue().find(next, "after-chained")).isPresent();
   }

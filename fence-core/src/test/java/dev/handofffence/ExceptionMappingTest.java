@@ -23,9 +23,11 @@ import java.net.http.HttpTimeoutException;
 import java.nio.channels.InterruptedByTimeoutException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BiFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -250,7 +252,7 @@ class ExceptionMappingTest {
     return WorkDefinition.of(newContract())
         .alwaysAuthorized()
         .sendWith(
-            new PlainCall<>(
+            new Adapter(
                 (work, handoff) ->
                     handoff
                         .ifThrown(type, e -> exit)
@@ -265,5 +267,35 @@ class ExceptionMappingTest {
     STORE.queue().enqueueAndCommit(executor.contract().request("order-1", "1999"));
     STORE.builder().register(executor).runOnce(1, Duration.ofMinutes(5));
     return STORE.queue().find(executor.contract(), "order-1").orElseThrow();
+  }
+
+  private record Adapter(
+      BiFunction<WorkContext<String, String>, Handoff<Void, String>, WorkExit<String>> call)
+      implements ProviderAdapter<String, String> {
+    @Override
+    public void checkContract(WorkContract<String, String> contract) {}
+
+    @Override
+    public WorkExit<String> execute(
+        WorkContract<String, String> contract,
+        WorkContext<String, String> work,
+        Handoff<Void, String> handoff) {
+      return call.apply(work, handoff);
+    }
+
+    @Override
+    public Optional<String> account(String scope) {
+      return Optional.empty();
+    }
+
+    @Override
+    public Optional<WorkReconciler<String, String>> reconciler() {
+      return Optional.empty();
+    }
+
+    @Override
+    public LookupDelay lookupDelay() {
+      return LookupDelay.unbounded();
+    }
   }
 }

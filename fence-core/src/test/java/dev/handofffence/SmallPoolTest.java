@@ -57,7 +57,8 @@ class SmallPoolTest {
       DSLContext db = DSL.using(trackingPool, SQLDialect.POSTGRES);
       for (int i = 0; i < ORDERS; i++) {
         String key = "order-" + i;
-        db.transaction(tx -> queue.in(tx).enqueue(executor.contract().request(key, "a note")));
+        db.transaction(
+            tx -> queue.in(tx).enqueue(executor.definition().contract().request(key, "a note")));
       }
 
       assertThat(executor.completions.await(300, TimeUnit.SECONDS)).isTrue();

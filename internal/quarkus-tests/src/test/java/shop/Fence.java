@@ -28,7 +28,7 @@ class Fence {
   @Produces
   @Singleton
   Worker worker(WorkQueue queue, ChargeCard executor) {
-    return Worker.builder(queue).register(executor).start();
+    return Worker.builder(queue).register(executor.definition()).start();
   }
 
   /** Injecting the worker here makes Quarkus create it at startup. */

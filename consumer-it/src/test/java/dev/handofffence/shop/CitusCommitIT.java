@@ -136,9 +136,9 @@ class CitusCommitIT {
   void jobVisibleBeforeItsOrder_completionCallbackIsRetried() {
     commitOrderOnlyOnTheCoordinator();
 
-    shop.runOnce(shop.chargeCard);
+    shop.runOnce(shop.chargeCard.definition());
     shop.recover();
-    shop.runOnce(shop.chargeCard);
+    shop.runOnce(shop.chargeCard.definition());
 
     assertThat(shop.payments()).containsExactly("YES");
     assertThat(shop.charges.values()).singleElement().matches(calls -> calls.size() == 1);
@@ -149,10 +149,10 @@ class CitusCommitIT {
     shop.admin.execute("DELETE FROM customer WHERE id = 1");
     commitOrderOnlyOnTheCoordinator("INSERT INTO customer VALUES (1, true)");
 
-    shop.runOnce(shop.chargeCard);
+    shop.runOnce(shop.chargeCard.definition());
     assertThat(shop.charges).isEmpty();
     shop.recover();
-    shop.runOnce(shop.chargeCard);
+    shop.runOnce(shop.chargeCard.definition());
 
     assertThat(shop.charges).hasSize(1);
     assertThat(shop.payments()).containsExactly("YES");

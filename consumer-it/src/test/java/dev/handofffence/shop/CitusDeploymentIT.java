@@ -74,7 +74,7 @@ class CitusDeploymentIT {
     try (Worker worker =
         Worker.builder(shop.queue())
             .dispatcher(shop.dataSource("dispatcher"))
-            .register(shop.chargeCard)
+            .register(shop.chargeCard.definition())
             .start()) {
       await(
           "the worker to detect the incomplete setup",
@@ -163,7 +163,7 @@ class CitusDeploymentIT {
       assertNamesDataNode(() -> queue.enqueueAndCommit(request));
       assertNamesDataNode(() -> queue.find(ChargeCard.CONTRACT, "order"));
       assertNamesDataNode(() -> WorkOperator.of(source).counts());
-      Worker.Builder worker = Worker.builder(queue).register(shop.chargeCard);
+      Worker.Builder worker = Worker.builder(queue).register(shop.chargeCard.definition());
       assertThat(worker.runOnce(1, Duration.ofMinutes(5)).stoppedBy())
           .contains(Problem.CITUS_DATA_NODE);
       try (Connection transaction = source.getConnection()) {
@@ -181,7 +181,7 @@ class CitusDeploymentIT {
     try (Worker worker =
         Worker.builder(shop.queue())
             .dispatcher(node.dataSource(shop.name, shop.role("dispatcher")))
-            .register(shop.chargeCard)
+            .register(shop.chargeCard.definition())
             .start()) {
       // The callback loop can report the problem first, which does not change the state.
       await("the worker to fail", () -> worker.health().state() == WorkerHealth.State.INCOMPATIBLE);
@@ -222,7 +222,7 @@ class CitusDeploymentIT {
   private void assertOrderIsPaid() {
     assertThat(shop.store.check()).isEmpty();
     assertThat(diagnosis()).doesNotContainIgnoringCase("citus");
-    shop.runOnce(shop.chargeCard);
+    shop.runOnce(shop.chargeCard.definition());
     assertThat(shop.payments()).containsExactly("YES");
   }
 }

@@ -378,7 +378,7 @@ class CitusLocksIT {
 
   private void assertNeverCharged() {
     assertThat(isRevoked).isTrue();
-    shop.runOnce(shop.chargeCard);
+    shop.runOnce(shop.chargeCard.definition());
     assertThat(shop.charges).isEmpty();
     assertThat(shop.payments()).containsExactly("NO");
   }

@@ -3,6 +3,7 @@ package dev.handofffence.shop;
 import dev.handofffence.CancellationSource;
 import dev.handofffence.HandoffFence;
 import dev.handofffence.WorkContext;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import java.lang.reflect.InvocationTargetException;
@@ -25,6 +26,11 @@ record InterceptedExecutor(
     BEFORE_FENCE,
     BEFORE_COMMIT,
     BEFORE_SEND
+  }
+
+  static WorkDefinition<Payout, String> around(
+      WorkDefinition<Payout, String> definition, Point point, Consumer<CancellationSource> action) {
+    return definition.wrap(next -> new InterceptedExecutor(next, point, action));
   }
 
   @Override

@@ -18,7 +18,7 @@ record PausingExecutor(ChargeCard executor, Runnable before, Runnable after)
     implements WorkExecutor<Charge, String>, WorkCompletionHandler<Charge, String> {
 
   WorkDefinition<Charge, String> definition() {
-    return WorkDefinition.of(executor.contract()).execute(this).onCompletion(this);
+    return WorkDefinition.of(ChargeCard.CONTRACT).execute(this).onCompletion(this);
   }
 
   @Override

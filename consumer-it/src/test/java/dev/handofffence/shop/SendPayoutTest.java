@@ -86,7 +86,7 @@ class SendPayoutTest {
   @ParameterizedTest
   @EnumSource
   void denied_sendsNothing(Api api) {
-    database.runOnce(new InterceptedExecutor(executor(api), BEFORE_FENCE, source -> revoke()));
+    database.runOnce(InterceptedExecutor.around(executor(api), BEFORE_FENCE, source -> revoke()));
 
     assertNoHandoff();
     assertThat(job().state()).isEqualTo(WorkState.FAILED);
@@ -100,7 +100,7 @@ class SendPayoutTest {
     AuditInfo audit = AuditInfo.reason("account closed").actor("anna");
 
     database.runOnce(
-        new InterceptedExecutor(
+        InterceptedExecutor.around(
             executor(api), BEFORE_FENCE, source -> operator.disableScope(SCOPE, audit)));
 
     assertNoHandoff();
@@ -112,7 +112,7 @@ class SendPayoutTest {
   @EnumSource
   void canceledBeforeCommit_rollsBack(Api api) {
     database.runOnce(
-        new InterceptedExecutor(executor(api), BEFORE_COMMIT, CancellationSource::cancel));
+        InterceptedExecutor.around(executor(api), BEFORE_COMMIT, CancellationSource::cancel));
 
     assertNoHandoff();
     assertThat(job().code()).contains("canceled");
@@ -122,7 +122,7 @@ class SendPayoutTest {
   @EnumSource
   @Tag("slow")
   void canceledAfterCommit_sendsNothing(Api api) {
-    database.runOnce(new InterceptedExecutor(executor(api), BEFORE_SEND, this::cancelAndAwait));
+    database.runOnce(InterceptedExecutor.around(executor(api), BEFORE_SEND, this::cancelAndAwait));
 
     assertThat(provider.calls()).isEmpty();
     assertThat(database.ledger()).containsExactly(job().providerKey());
@@ -152,7 +152,7 @@ class SendPayoutTest {
     List<String> scopes = new ArrayList<>();
 
     database.runOnce(
-        new InterceptedExecutor(
+        InterceptedExecutor.around(
             executor(Api.JOOQ),
             BEFORE_COMMIT,
             source -> scopes.addAll(unlocked.fetchInto(String.class))));

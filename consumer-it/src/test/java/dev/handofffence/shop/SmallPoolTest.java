@@ -31,8 +31,7 @@ class SmallPoolTest {
       Worker.Builder builder =
           Worker.builder(WorkQueue.of(pool))
               .register(
-                  new PausingExecutor(
-                          new ChargeCard(provider).definition(), pool::watchThisThread, () -> {})
+                  new PausingExecutor(new ChargeCard(provider), pool::watchThisThread, () -> {})
                       .definition())
               .concurrency(8);
       try (Worker worker = builder.start()) {

@@ -152,7 +152,7 @@ final class WorkerProcess implements AutoCloseable {
             WorkQueue.builder(dataSource).transactions(new PausingRunner(db, pausePoint)).build())
         .register(
             new PausingExecutor(
-                    new ChargeCard(provider).definition(),
+                    new ChargeCard(provider),
                     () -> pauseIfAt(Point.CLAIMED, pausePoint),
                     () -> pauseIfAt(Point.OUTCOME_NOT_RECORDED, pausePoint))
                 .definition())

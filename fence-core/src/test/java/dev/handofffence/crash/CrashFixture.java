@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Evidence;
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkRequest;
@@ -111,7 +112,7 @@ final class CrashFixture implements AutoCloseable {
                                 provider,
                                 breakpoints)
                             .definition())
-                .toArray(BreakpointExecutor[]::new));
+                .toArray(WorkDefinition<?, ?>[]::new));
   }
 
   /** Returns a builder for an in-process worker that uses the current epoch. */

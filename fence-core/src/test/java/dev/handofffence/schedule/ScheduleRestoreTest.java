@@ -154,7 +154,7 @@ class ScheduleRestoreTest {
 
   private void run(DataSource database) {
     Worker.Builder worker = Worker.builder(WorkQueue.of(database));
-    executors.forEach(worker::register);
+    executors.forEach(each -> worker.register(each.definition()));
     assertThat(worker.runOnce(100, Duration.ofMinutes(5)).stoppedBy()).isEmpty();
   }
 

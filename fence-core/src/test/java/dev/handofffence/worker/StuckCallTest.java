@@ -290,13 +290,13 @@ class StuckCallTest {
   @Test
   void stuckCompletionCallback_isReportedAndDoesNotBlockOthers() {
     HangingCallback executor = new HangingCallback();
-    UUID first = store.enqueue(executor.contract());
+    UUID first = store.enqueue(executor.definition().contract());
     try (Worker worker =
         WorkerFixture.fastPolling(store.builder().register(executor.definition()))
             .stallThreshold(Duration.ofMillis(100))
             .start()) {
       WorkerFixture.until(() -> calls.get() == 1);
-      UUID second = store.enqueue(executor.contract());
+      UUID second = store.enqueue(executor.definition().contract());
 
       WorkerFixture.until(() -> executor.completedJobs.contains(second));
 

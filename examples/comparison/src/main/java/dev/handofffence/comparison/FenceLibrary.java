@@ -51,10 +51,13 @@ public final class FenceLibrary extends Library {
   }
 
   private static WorkContract<Integer, String> contractOf(String name, ProviderSafety safety) {
-    return WorkContract.of(name, Integer.class, String.class, safety)
-        .leaseDuration(LEASE)
-        .sendTimeLimit(SEND_LIMIT)
-        .notFoundDelay(Duration.ofSeconds(1)); // this provider lists a charge at once
+    var contract =
+        WorkContract.of(name, Integer.class, String.class, safety)
+            .leaseDuration(LEASE)
+            .sendTimeLimit(SEND_LIMIT);
+    return safety == ProviderSafety.PROVIDER_KEYED
+        ? contract.idempotencyWindow(Duration.ofHours(24))
+        : contract;
   }
 
   private class Charge
@@ -111,7 +114,10 @@ public final class FenceLibrary extends Library {
 
     @Override
     WorkDefinition<Integer, String> definition() {
-      return super.definition().reconcile(LookupDelay.atMost(Duration.ofMinutes(5)), this);
+      return super.definition()
+          .reconcile(
+              LookupDelay.atMost(Duration.ofSeconds(1)),
+              this); // this provider lists a charge at once
     }
   }
 

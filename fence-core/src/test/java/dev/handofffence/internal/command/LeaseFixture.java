@@ -4,6 +4,7 @@ import static dev.handofffence.internal.Internals.identityOf;
 
 import dev.handofffence.Evidence;
 import dev.handofffence.WorkContract;
+import dev.handofffence.fixture.Declarations;
 import dev.handofffence.internal.Internals;
 import dev.handofffence.internal.claim.AttemptOutcome;
 import dev.handofffence.internal.claim.Claim;
@@ -54,7 +55,7 @@ public final class LeaseFixture extends OperatorFixture {
   public CommandResult reconcile(
       AmbiguousWork claimed, WorkContract<String, String> contract, Evidence<String> outcome) {
     return new ReconciliationWriter(identityOf(store), store.runtime())
-        .record(claimed, contract, contract.destination(), outcome);
+        .record(claimed, contract, Declarations.LOOKUP_DELAY, contract.destination(), outcome);
   }
 
   public Claim lease(String scope, UUID work) {

@@ -9,6 +9,7 @@ import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkContract;
+import dev.handofffence.fixture.Declarations;
 import dev.handofffence.fixture.OperatorCommands;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.lifecycle.Exit;
@@ -117,6 +118,7 @@ class ResolutionTest {
         writer.record(
             fixture.claimForReconciliation(scope, claimed),
             deployed,
+            Declarations.LOOKUP_DELAY,
             deployed.destination(),
             Evidence.applied(1)),
         Problem.RESULT_INVALID);

@@ -4,6 +4,7 @@ import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.TransactionRunner;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.ChildJvm;
 import dev.handofffence.fixture.DurableDatabase;
@@ -90,7 +91,7 @@ final class SoakWorker {
                     contract ->
                         new ErraticExecutor(contract, application, provider, faults, seed)
                             .definition())
-                .toArray(ErraticExecutor[]::new));
+                .toArray(WorkDefinition<?, ?>[]::new));
   }
 
   /**

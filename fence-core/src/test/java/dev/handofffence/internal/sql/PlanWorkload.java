@@ -577,7 +577,7 @@ final class PlanWorkload {
     assertThat(worker(successfulExecutor()).runOnce(10, TIMEOUT).stoppedBy()).isEmpty();
   }
 
-  private ChargeExecutor successfulExecutor() {
+  private WorkDefinition<String, String> successfulExecutor() {
     return new ChargeExecutor(
             work -> work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded("paid")))
         .definition();

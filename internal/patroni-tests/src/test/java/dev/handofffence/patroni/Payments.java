@@ -32,8 +32,7 @@ final class Payments {
   static final WorkContract<String, String> KEYED =
       contract("keyed", ProviderSafety.PROVIDER_KEYED);
   static final WorkContract<String, String> LOOKUP =
-      contract("lookup", ProviderSafety.RECONCILE_BEFORE_RETRY)
-          .notFoundDelay(Duration.ofSeconds(5));
+      contract("lookup", ProviderSafety.RECONCILE_BEFORE_RETRY);
   static final WorkContract<String, String> MANUAL =
       contract("manual", ProviderSafety.MANUAL_RESOLUTION);
   static final List<WorkContract<String, String>> CONTRACTS = List.of(KEYED, LOOKUP, MANUAL);
@@ -53,7 +52,10 @@ final class Payments {
   }
 
   private static WorkContract<String, String> contract(String name, ProviderSafety safety) {
-    return WorkContract.of(name, String.class, String.class, safety);
+    var contract = WorkContract.of(name, String.class, String.class, safety);
+    return safety == ProviderSafety.PROVIDER_KEYED
+        ? contract.idempotencyWindow(Duration.ofHours(24))
+        : contract;
   }
 
   static WorkContract<String, String> contractOf(int order) {
@@ -104,7 +106,7 @@ final class Payments {
       worker.register(
           contract.equals(LOOKUP)
               ? definition.reconcile(
-                  LookupDelay.atMost(Duration.ofMinutes(5)),
+                  LookupDelay.atMost(Duration.ofSeconds(5)),
                   (job, token) ->
                       call(provider, "find/" + job.providerKey(), () -> {})
                           ? Evidence.applied("charged")

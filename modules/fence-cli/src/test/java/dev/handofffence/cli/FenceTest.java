@@ -153,7 +153,7 @@ class FenceTest {
   @Test
   void failingCallback_isListedExplainedAndRetried() {
     WorkQueue queue = WorkQueue.of(SHELL.dataSource());
-    queue.enqueueAndCommit(new Receipt().contract().request("mail-1", "a note"));
+    queue.enqueueAndCommit(new Receipt().definition().contract().request("mail-1", "a note"));
     Worker.builder(queue).register(new Receipt().definition()).runOnce(10, Duration.ofMinutes(5));
 
     assertThat(SHELL.fence("calls", "list").out())

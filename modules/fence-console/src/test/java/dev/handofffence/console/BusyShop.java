@@ -33,7 +33,10 @@ final class BusyShop {
   private BusyShop() {}
 
   private static WorkContract<String, String> contract(String name, ProviderSafety safety) {
-    return WorkContract.of(name, String.class, String.class, safety);
+    var contract = WorkContract.of(name, String.class, String.class, safety);
+    return safety == ProviderSafety.PROVIDER_KEYED
+        ? contract.idempotencyWindow(Duration.ofHours(24))
+        : contract;
   }
 
   static void populate(ConsoleFixture fixture) {

@@ -312,6 +312,9 @@ class HttpClientsTest {
         WorkContract.of("job-" + UUID.randomUUID(), String.class, String.class, safety)
             .sendTimeLimit(AN_HOUR)
             .retryPolicy(RetryPolicy.maxAttempts(2).backoff(AN_HOUR, AN_HOUR));
+    if (safety == ProviderSafety.PROVIDER_KEYED) {
+      contract = contract.idempotencyWindow(Duration.ofHours(24));
+    }
     CancellationSource shutdown = new CancellationSource();
     WorkDefinition<String, String> definition =
         WorkDefinition.of(contract)

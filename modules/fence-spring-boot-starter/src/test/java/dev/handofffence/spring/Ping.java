@@ -20,9 +20,13 @@ class Ping implements WorkExecutor<String, String> {
       WorkContract.of("ping", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
           .idempotencyWindow(Duration.ofHours(24));
 
+  WorkContract<String, String> contract() {
+    return CONTRACT;
+  }
+
   @Bean("pingDefinition")
   WorkDefinition<String, String> definition() {
-    return WorkDefinition.of(CONTRACT).execute(this);
+    return WorkDefinition.of(contract()).execute(this);
   }
 
   @Override

@@ -4,10 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import dev.handofffence.ProviderSafety;
-import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
-import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
@@ -64,18 +62,11 @@ class TerminationTest {
 
     @Bean
     WorkDefinition<String, String> payOut() {
-      return new WorkExecutor<>() {
-        @Override
-        public WorkContract<String, String> contract() {
-          return CONTRACT;
-        }
-
-        @Override
-        public WorkExit<String> execute(WorkContext<String, String> work) {
-          return work.handOff(tx -> true)
-              .thenSend(key -> WorkExit.succeeded(callProvider("/pay-out")));
-        }
-      };
+      return WorkDefinition.of(CONTRACT)
+          .execute(
+              work ->
+                  work.handOff(tx -> true)
+                      .thenSend(key -> WorkExit.succeeded(callProvider("/pay-out"))));
     }
 
     /**

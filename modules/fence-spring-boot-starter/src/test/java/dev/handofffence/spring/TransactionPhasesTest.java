@@ -275,7 +275,7 @@ class TransactionPhasesTest {
     for (String decision : List.of("approved", "denied", "refused")) {
       queue().enqueueAndCommit(contract.request(decision, decision));
       Worker.builder(context().getBean(WorkQueue.class))
-          .register(executor)
+          .register(executor.definition())
           .runOnce(1, Duration.ofMinutes(5));
     }
     assertThat(events)
@@ -386,7 +386,7 @@ class TransactionPhasesTest {
             () -> Optional.of(jooq));
     queue().enqueueAndCommit(contract.request("key", "a note"));
     Worker.builder(WorkQueue.builder(source()).transactions(transactions).build())
-        .register(executor)
+        .register(executor.definition())
         .runOnce(1, Duration.ofMinutes(5));
     return queue().find(contract, "key").map(Work::state);
   }

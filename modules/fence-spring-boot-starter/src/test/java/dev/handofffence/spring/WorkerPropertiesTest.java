@@ -38,7 +38,7 @@ class WorkerPropertiesTest {
   /** The options that take objects, and the bean or property that the page names for each. */
   private static final Map<String, String> CONFIGURED_OTHERWISE =
       Map.of(
-          "register", "WorkExecutor",
+          "register", "WorkDefinition",
           "schedule", "Schedule",
           "mergeProvider", "fence.providers",
           "dispatcher", "fence.dispatcher",

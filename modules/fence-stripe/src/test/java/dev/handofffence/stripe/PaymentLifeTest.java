@@ -302,10 +302,9 @@ class PaymentLifeTest extends StripeFixture {
       pay("pm_usBankAccount_success");
 
       assertThat(List.of(stripe.requests(), second.requests())).containsOnly(1);
-      assertThat(definition.adapter().account("default")).contains("acct_fake:test");
-      assertThat(definition.adapter().account("b")).contains("acct_fake");
-      assertThatThrownBy(() -> definition.adapter().account("c"))
-          .hasMessageContaining("no Stripe account");
+      assertThat(definition.accountOf("default")).contains("acct_fake:test");
+      assertThat(definition.accountOf("b")).contains("acct_fake");
+      assertThatThrownBy(() -> definition.accountOf("c")).hasMessageContaining("no Stripe account");
       assertThat(deliver(stripe.sign(second.update("pi_1", "succeeded").body(), Instant.now())))
           .isEqualTo("IGNORED");
       assertThat(deliver(stripe.update("pi_1", "succeeded"))).isEqualTo("COMPLETED");
@@ -314,7 +313,7 @@ class PaymentLifeTest extends StripeFixture {
 
   @Test
   void wrappedAdapter_keepsItsContractAndEvents() {
-    var definition = define(CHARGE, new Wrapper(definitions.get(0).adapter()));
+    var definition = define(CHARGE, new Wrapper(definitions.get(0).adapter().orElseThrow()));
     worker.register(definition);
     webhook = StripeWebhook.of(queue, account, stripe.webhookSecret(), List.of(definition));
     pay("pm_usBankAccount_success");

@@ -11,6 +11,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.Effect;
+import dev.handofffence.Evidence;
+import dev.handofffence.LookupDelay;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
@@ -319,9 +321,13 @@ class StripeResponsesTest extends StripeFixture {
     var idempotent = WorkContract.of("c", String.class, String.class, ProviderSafety.IDEMPOTENT);
     List<ThrowingCallable> mistakes =
         List.of(
-            () -> charges(idempotent.notFoundDelay(Duration.ofHours(1)), account),
+            () -> charges(idempotent, account),
             () -> charges(CHARGE.idempotencyWindow(Duration.ofHours(25)), account),
-            () -> charges(CHARGE.notFoundDelay(Duration.ofMinutes(5)), account),
+            () ->
+                charges(CHARGE, account)
+                    .reconcile(
+                        LookupDelay.atMost(Duration.ofMinutes(5)),
+                        (work, token) -> Evidence.notFound()),
             () -> StripeAccount.of("acct_1", "sk_test_1\n"),
             () -> StripeAccount.of("acct_1", "pk_test_1"),
             () -> StripeAccount.of("sk_test_1", "acct_1"),

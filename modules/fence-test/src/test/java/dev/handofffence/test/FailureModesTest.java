@@ -57,7 +57,10 @@ final class FailureModesTest {
   }
 
   private static WorkContract<String, String> contract(ProviderSafety safety) {
-    return WorkContract.of("charge-card", String.class, String.class, safety);
+    var contract = WorkContract.of("charge-card", String.class, String.class, safety);
+    return safety == ProviderSafety.PROVIDER_KEYED
+        ? contract.idempotencyWindow(Duration.ofHours(24))
+        : contract;
   }
 
   private interface Execution {
@@ -78,7 +81,7 @@ final class FailureModesTest {
   }
 
   private void verifyFailureModes(WorkDefinition<String, String> executor) {
-    worker.register(executor.definition());
+    worker.register(executor);
     worker.verifyFailureModes(executor.contract().request("order-1", "a card"), bank);
   }
 

@@ -66,7 +66,11 @@ final class SlowMachineTest {
     }
 
     WorkDefinition<String, String> definition() {
-      return WorkDefinition.of(WorkContract.of("charge-card", String.class, String.class, safety))
+      var contract = WorkContract.of("charge-card", String.class, String.class, safety);
+      return WorkDefinition.of(
+              safety == PROVIDER_KEYED
+                  ? contract.idempotencyWindow(Duration.ofHours(24))
+                  : contract)
           .execute(this);
     }
 
@@ -114,12 +118,12 @@ final class SlowMachineTest {
   void executorThatChangesTheKey_stillFails() {
     Charge unsafe = new Charge(PROVIDER_KEYED, key -> UUID.randomUUID());
 
-    assertThatThrownBy(() -> verify(unsafe, NEXT_EVENT, LONGER_THAN_A_BACKOFF))
+    assertThatThrownBy(() -> verify(unsafe.definition(), NEXT_EVENT, LONGER_THAN_A_BACKOFF))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("not safe");
   }
 
-  private void verify(Charge executor, String query, Duration pause) {
+  private void verify(WorkDefinition<String, String> executor, String query, Duration pause) {
     TestWorker.on(queue, pausing(DataSource.class, database, query, pause))
         .register(executor)
         .verifyFailureModes(executor.contract().request("order-1", "1999"), bank);

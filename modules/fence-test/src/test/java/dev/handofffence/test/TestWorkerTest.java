@@ -119,17 +119,7 @@ final class TestWorkerTest {
     WorkContract<String, String> limited =
         CONTRACT.provider(Provider.named("smtp").limit(Limit.rate(4, Duration.ofDays(1))));
     worker.register(
-        new WorkExecutor<String, String>() {
-          @Override
-          public WorkContract<String, String> contract() {
-            return limited;
-          }
-
-          @Override
-          public WorkExit<String> execute(WorkContext<String, String> work) {
-            return new SendMail(provider).execute(work);
-          }
-        });
+        WorkDefinition.of(limited).execute(work -> new SendMail(provider).execute(work)));
     return limited;
   }
 
@@ -175,24 +165,17 @@ final class TestWorkerTest {
   void slowHandoff_losesItsLeaseAndDoesNotSend() {
     AtomicInteger handoffs = new AtomicInteger();
     worker.register(
-        new WorkExecutor<String, String>() {
-          @Override
-          public WorkContract<String, String> contract() {
-            return CONTRACT;
-          }
-
-          @Override
-          public WorkExit<String> execute(WorkContext<String, String> work) {
-            return work.handOff(
-                    tx -> {
-                      if (handoffs.incrementAndGet() == 1) {
-                        worker.advance(CONTRACT.leaseDuration());
-                      }
-                      return true;
-                    })
-                .thenSend(key -> WorkExit.succeeded(provider.call(key)));
-          }
-        });
+        WorkDefinition.of(CONTRACT)
+            .execute(
+                work ->
+                    work.handOff(
+                            tx -> {
+                              if (handoffs.incrementAndGet() == 1) {
+                                worker.advance(CONTRACT.leaseDuration());
+                              }
+                              return true;
+                            })
+                        .thenSend(key -> WorkExit.succeeded(provider.call(key)))));
 
     worker.run(CONTRACT.request("mail-1", "hello"));
     worker.advance(Duration.ofMinutes(1));

@@ -40,7 +40,8 @@ record Charge(Shop shop, Deployment deployment, Endpoint endpoint, StalledWorker
             ? definition.onCompletionBatch(this::onCompletionBatch)
             : definition.onCompletion(this::onCompletion);
     return deployment.reconciles()
-        ? definition.reconcile(new Reconciler(shop, endpoint))
+        ? definition.reconcile(
+            LookupDelay.atMost(Duration.ofMinutes(5)), new Reconciler(shop, endpoint))
         : definition;
   }
 
@@ -54,7 +55,7 @@ record Charge(Shop shop, Deployment deployment, Endpoint endpoint, StalledWorker
 
   @Override
   public LookupDelay lookupDelay() {
-    return LookupDelay.atMost(Duration.ofMinutes(5));
+    return LookupDelay.unbounded();
   }
 
   @Override
