@@ -1,6 +1,5 @@
 package dev.handofffence;
 
-
 /**
  * Declares whether a provider call is safe to repeat, which determines how ambiguous outcomes are
  * handled (protocol section 5).

@@ -1,6 +1,5 @@
 package dev.handofffence;
 
-
 /**
  * The code that runs one attempt of a job. Most job types let their {@link WorkDefinition} build
  * it. For full control of an attempt, pass your own to {@link

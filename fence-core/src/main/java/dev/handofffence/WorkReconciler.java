@@ -1,6 +1,5 @@
 package dev.handofffence;
 
-
 /**
  * Resolves an ambiguous outcome by querying the provider (protocol section 7). Pass it to {@link
  * WorkDefinition#reconcile}.

@@ -57,8 +57,8 @@ record ProviderSettings(
   }
 
   /**
-   * Finds the named provider in the definitions' contracts, and returns the limits for the worker to
-   * merge into it.
+   * Finds the named provider in the definitions' contracts, and returns the limits for the worker
+   * to merge into it.
    */
   Provider applyTo(String name, Collection<WorkDefinition<?, ?>> definitions) {
     try {
