@@ -10,6 +10,7 @@ import dev.handofffence.fixture.SourceFiles;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.worker.Worker;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that each part of a definition takes effect, and that no required part can be omitted. */
 class WorkDefinitionTest {
@@ -110,6 +112,101 @@ class WorkDefinitionTest {
     assertThat(completions).containsExactly(Effect.YES);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void decorator_keepsTheCallbackTheReconcilerAndTheAccount(boolean isCustom) {
+    var start = define(RECONCILE_BEFORE_RETRY);
+    var plain =
+        isCustom
+            ? start.execute(
+                work -> work.handOff(tx -> true).thenSend(key -> WorkExit.ambiguous("lost")))
+            : start.alwaysAuthorized().send(work -> WorkExit.ambiguous("lost"));
+    List<String> calls = new CopyOnWriteArrayList<>();
+    var definition =
+        plain
+            .account(scope -> Optional.of("acct_1"))
+            .reconcile(
+                LookupDelay.atMost(Duration.ofHours(2)), (work, token) -> Evidence.applied("found"))
+            .onCompletion((tx, work) -> completions.add(work.effect()));
+    for (String name : List.of("inner", "outer")) {
+      definition =
+          definition.wrap(
+              next ->
+                  work -> {
+                    calls.add(name);
+                    return next.execute(work);
+                  });
+    }
+
+    store.change(
+        "dispatch",
+        run(definition).workId(),
+        "reconcile_at = clock_timestamp() - interval '1 second'");
+
+    assertThat(run(definition).result()).contains("found");
+    assertThat(calls).containsExactly("outer", "inner");
+    assertThat(completions).containsExactly(Effect.YES);
+    assertThat(definition.accountOf("default")).contains("acct_1");
+    assertThat(definition.lookupDelay().bound()).contains(Duration.ofHours(2));
+  }
+
+  @Test
+  void settingAfterADecorator_applies() {
+    var definition =
+        define(PROVIDER_KEYED)
+            .authorize((tx, work) -> false)
+            .send(work -> WorkExit.succeeded("ch_1"))
+            .wrap(next -> next::execute)
+            .ifDenied(WorkExit.failedWithoutEffect("revoked"));
+
+    assertThat(run(definition).code()).contains("revoked");
+  }
+
+  @Test
+  void settingThatCannotApply_isRefused() {
+    var custom = define(PROVIDER_KEYED).execute(work -> WorkExit.ambiguous("lost"));
+    var adapted = define(PROVIDER_KEYED).alwaysAuthorized().sendWith(new LosesReplies());
+
+    assertInvalid(() -> custom.ifDenied(WorkExit.failedWithoutEffect("no")), "call ifDenied");
+    assertInvalid(
+        () -> custom.ifThrown(ArithmeticException.class, e -> WorkExit.rejected("no")),
+        "call ifThrown");
+    assertInvalid(() -> custom.reference(id -> id), "call reference");
+    assertInvalid(() -> adapted.account(Optional::of), "from its adapter");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      classes = {
+        WorkCompletionHandler.class,
+        WorkBatchCompletionHandler.class,
+        WorkReconciler.class
+      })
+  @SuppressWarnings("unchecked") // the proxy is never called
+  void undeclaredInterfaceOfAnExecutor_isRefused(Class<?> type) {
+    var executor =
+        (WorkExecutor<String, String>)
+            Proxy.newProxyInstance(
+                type.getClassLoader(),
+                new Class<?>[] {WorkExecutor.class, type},
+                (proxy, method, arguments) -> "");
+    var body = define(PROVIDER_KEYED).execute(executor);
+    var decorator =
+        define(PROVIDER_KEYED).execute(work -> WorkExit.ambiguous("lost")).wrap(next -> executor);
+
+    for (var definition : List.of(body, body.wrap(next -> next::execute), decorator)) {
+      assertInvalid(() -> store.builder().register(definition), "would never run");
+    }
+  }
+
+  @Test
+  void keyedContractWithoutAWindow_isRefused() {
+    var contract = WorkContract.of("charge", String.class, String.class, PROVIDER_KEYED);
+
+    assertInvalid(() -> contract.request("order-1", "1999"), "add idempotencyWindow");
+    assertInvalid(() -> WorkDefinition.of(contract), "add idempotencyWindow");
+  }
+
   @Test
   void definitionWithoutOptionalParts_hasNoneOfThem() {
     var definition =
@@ -145,10 +242,14 @@ class WorkDefinitionTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        ".alwaysAuthorized().send(work -> \"\") | true",
-        ".send(work -> \"\")                    | false",
-        ".alwaysAuthorized()                    | false",
-        ".alwaysAuthorized().send(work -> WorkExit.succeeded(1))    | false"
+        ".alwaysAuthorized().send(work -> WorkExit.succeeded(\"\")) | true",
+        ".send(work -> WorkExit.succeeded(\"\")) | false",
+        ".alwaysAuthorized() | false",
+        ".alwaysAuthorized().send(work -> WorkExit.succeeded(1)) | false",
+        ".alwaysAuthorized().send(work -> \"declined\") | false",
+        ".execute(work -> work.handOff(tx -> true).thenSend(key -> \"declined\")) | false",
+        ".execute(work -> null).reconcile(LookupDelay.unbounded(), (work, token) -> null) | true",
+        ".execute(work -> null).reconcile((work, token) -> null) | false"
       })
   void incompleteDefinition_doesNotCompile(String steps, boolean compiles, @TempDir Path classes) {
     String source =

@@ -79,6 +79,52 @@ class NotFoundTest {
     assertThat(shop.state(ORDER)).isEqualTo(SUCCEEDED);
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void unboundedDelay_neverRulesOutARequest(boolean findsADecline) {
+    shop.attempt(ORDER, TIME_OUT);
+    shop.lookupDelay = LookupDelay.unbounded();
+    if (findsADecline) {
+      shop.bank.create(ORDER, shop.work(ORDER).providerKey(), Bank.Status.DECLINED);
+    }
+
+    runAfter(LEASE);
+    runAfter(Duration.ofHours(2));
+    runAfter(Duration.ofDays(40));
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+    assertThat(shop.view(ORDER).suspendReason()).contains(RECONCILIATION_REQUIRED);
+    assertThat(shop.bank.charges(ORDER)).isZero();
+
+    shop.bank.create(ORDER, shop.work(ORDER).providerKey(), Bank.Status.PAID);
+    runAfter(Duration.ofDays(1));
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
+    assertThat(shop.bank.charges(ORDER)).isOne();
+  }
+
+  @Test
+  void unboundedDelay_ignoresTheBoundOfAnEarlierLookup() {
+    shop.attempt(ORDER, TIME_OUT);
+    runAfter(LEASE);
+    shop.lookupDelay = LookupDelay.unbounded();
+    shop.ifAbsent = Evidence.rejected("declined");
+
+    runAfter(Duration.ofHours(2));
+
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+  }
+
+  @Test
+  void unboundedDelay_letsTheRejectionOfAnAcceptedOperationCount() {
+    shop.lookupDelay = LookupDelay.unbounded();
+    shop.attempt(ORDER, Reply.ACCEPT);
+    shop.bank.search(shop.work(ORDER).providerKey()).get(0).status = Bank.Status.DECLINED;
+
+    runAfter(Duration.ofDays(40));
+    shop.settle();
+
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.NO);
+  }
+
   @Test
   void delay_isThatOfTheReconcilersWorker() {
     shop.attempt(ORDER, TIME_OUT);

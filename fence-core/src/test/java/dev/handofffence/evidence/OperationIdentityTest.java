@@ -118,7 +118,7 @@ class OperationIdentityTest {
 
   /** Runs the ready job, and returns the operation that paid its order. */
   private Operation succeed(Source source) {
-    shop.usesThenSend = source == Source.THEN_SEND;
+    shop.derivesReference = source == Source.THEN_SEND;
     shop.bank.reply(
         ORDER,
         source == Source.THEN_SEND || source == Source.THEN_SUBMIT ? PAY : PAY_THEN_TIME_OUT);

@@ -121,8 +121,8 @@ final class Shop implements AutoCloseable {
 
   LookupDelay lookupDelay = Declarations.LOOKUP_DELAY;
 
-  /** Whether the executor calls {@code thenSend} instead of {@code thenSend}. */
-  volatile boolean usesThenSend;
+  /** Whether the executor takes the reference from the result of its call. */
+  volatile boolean derivesReference;
 
   /** Whether attempts and the reconciler report the reference of a success. */
   volatile boolean namesSuccesses = true;
@@ -604,7 +604,7 @@ final class Shop implements AutoCloseable {
               .ifThrown(
                   Bank.UnavailableException.class, e -> WorkExit.retryBeforeEffect("provider_503"))
               .ifThrown(SocketTimeoutException.class, e -> WorkExit.ambiguous("timeout"));
-      if (usesThenSend) {
+      if (derivesReference) {
         return handoff
             .reference(result -> result)
             .thenSend(key -> WorkExit.succeeded(send(work, key).reference));

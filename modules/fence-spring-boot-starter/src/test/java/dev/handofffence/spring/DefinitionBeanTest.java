@@ -6,12 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -47,6 +49,20 @@ class DefinitionBeanTest {
     }
   }
 
+  static class Executor {
+    @Bean
+    WorkExecutor<String, String> chargeCard() {
+      return work -> work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded("ch_1"));
+    }
+  }
+
+  static class Decorated {
+    @Bean
+    WorkDefinition<String, String> charge(WorkExecutor<String, String> executor) {
+      return WorkDefinition.of(CHARGE).execute(executor::execute);
+    }
+  }
+
   static class Incomplete {
     @Bean
     WorkDefinition.CallStep<String, String> charge() {
@@ -63,16 +79,31 @@ class DefinitionBeanTest {
   }
 
   @Test
+  void unusedExecutor_failsTheStart() {
+    assertThatThrownBy(() -> start(Executor.class))
+        .hasMessageContaining("No WorkDefinition uses the executor 'chargeCard'");
+    assertThatThrownBy(() -> start(Executor.class, Chain.class))
+        .hasMessageContaining("No WorkDefinition uses the executor 'chargeCard'");
+  }
+
+  @Test
+  void executorBehindALambda_countsAsUsed() {
+    try (var context = start(Executor.class, Decorated.class)) {
+      assertThat(context.isRunning()).isTrue();
+    }
+  }
+
+  @Test
   void definitionWithoutACall_failsTheStart() {
     assertThatThrownBy(() -> start(Incomplete.class))
         .hasMessageContaining("'charge' is a WorkDefinition without a provider call");
   }
 
-  private static AnnotationConfigApplicationContext start(Class<?> beans) {
+  private static AnnotationConfigApplicationContext start(Class<?>... beans) {
     return SmallContext.start(
         TestDatabase.deployed(),
         Map.of("fence.schema.mode", "deploy"),
-        SmallContext.OneDatabase.class,
-        beans);
+        Stream.concat(Stream.of(SmallContext.OneDatabase.class), Stream.of(beans))
+            .toArray(Class<?>[]::new));
   }
 }
