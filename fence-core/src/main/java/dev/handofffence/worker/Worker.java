@@ -224,7 +224,7 @@ public interface Worker extends AutoCloseable {
      * outages.
      *
      * @return the running worker
-     * @throws FenceException DUR100 if no executor is registered or the connection pool is too
+     * @throws FenceException DUR100 if no definition is registered or the connection pool is too
      *     small to run any job
      */
     Worker start();
@@ -238,7 +238,7 @@ public interface Worker extends AutoCloseable {
      * @param maxTime how long each phase (jobs, reconcilers, callbacks) keeps starting calls: 1 ms
      *     to 366 days. Calls in progress are awaited, so the run can take longer
      * @return the counts; a database outage is reported by {@link RunResult#stoppedBy()}
-     * @throws FenceException DUR100 if a value is out of range, no executor is registered or the
+     * @throws FenceException DUR100 if a value is out of range, no definition is registered or the
      *     connection pool is too small
      */
     default RunResult runOnce(int maxJobs, Duration maxTime) {
@@ -255,7 +255,7 @@ public interface Worker extends AutoCloseable {
      * @param cancellation stops claiming and cancels the tokens of running executors and
      *     reconcilers
      * @return the counts; a database outage is reported by {@link RunResult#stoppedBy()}
-     * @throws FenceException DUR100 if a value is out of range, no executor is registered or the
+     * @throws FenceException DUR100 if a value is out of range, no definition is registered or the
      *     connection pool is too small
      */
     RunResult runOnce(int maxJobs, Duration maxTime, CancellationToken cancellation);

@@ -319,7 +319,7 @@ class RunOnceTest {
                     .register(Body.executor(contract, SUCCEEDING_EXECUTOR))
                     .register(Body.executor(contract, SUCCEEDING_EXECUTOR)))
         .isInstanceOf(FenceException.class)
-        .hasMessageContaining("has two executors");
+        .hasMessageContaining("has two definitions");
     assertThatThrownBy(() -> store.builder().concurrency(0))
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("concurrency must be between 1 and 1,000, but was 0");

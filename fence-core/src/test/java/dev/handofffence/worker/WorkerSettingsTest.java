@@ -61,8 +61,8 @@ class WorkerSettingsTest {
 
   @Test
   void workerWithoutExecutors_isRefused() {
-    assertInvalid(() -> builder.runOnce(1, SECOND), "no executor is registered");
-    assertInvalid(builder::start, "no executor is registered");
+    assertInvalid(() -> builder.runOnce(1, SECOND), "no definition is registered");
+    assertInvalid(builder::start, "no definition is registered");
   }
 
   private static void assertInvalid(ThrowingCallable call, String message) {
