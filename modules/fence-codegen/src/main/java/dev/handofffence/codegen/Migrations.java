@@ -134,7 +134,7 @@ final class Migrations {
 
   private static FluentConfiguration flyway(ClassLoader classPath) {
     return Flyway.configure(classPath)
-        .loggers("slf4j")
+        .loggers() // none: a failure is either thrown, or fixed by creating a missing role
         .outputQueryResults(false)
         .failOnMissingLocations(true);
   }
