@@ -1,6 +1,7 @@
 package dev.handofffence.rails;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,6 +12,9 @@ import java.util.regex.Pattern;
  * of jOOQ, Flyway and the PostgreSQL JDBC driver.
  */
 record OldestRail(Versions versions) implements Rail {
+
+  private static final List<String> DEPENDENCIES =
+      List.of("jooq", "jooq.codegen", "flyway", "postgresql");
 
   /**
    * The Surefire pattern of the tests to run. It omits the packages for which these versions are
@@ -33,8 +37,10 @@ record OldestRail(Versions versions) implements Rail {
   @Override
   public void run(RailRun run) throws IOException {
     Publication publication = Publication.of(run, versions, Consumers.MODULES);
+    List<String> arguments = new ArrayList<>(List.of("-DexcludedGroups=slow"));
+    DEPENDENCIES.forEach(name -> arguments.add("-D" + name + ".version=" + oldest(name)));
     new Consumers(run, publication, versions)
-        .application("oldest versions", true, overrides().toArray(String[]::new));
+        .application("oldest versions", true, arguments.toArray(String[]::new));
     test(run);
     Conditions.allPassed(run);
     Conditions.everyServer(run, "driver", Pattern.quote(oldest("postgresql")));
@@ -42,8 +48,8 @@ record OldestRail(Versions versions) implements Rail {
 
   private void test(RailRun run) throws IOException {
     Path source = run.copySource("tested");
+    useOldestVersions(source.resolve("pom.xml"));
     List<String> arguments = new ArrayList<>(arguments(run));
-    arguments.addAll(overrides());
     arguments.addAll(Image.of(versions).selectIfPossible(run));
     try {
       run.maven("test with the oldest versions", source, arguments);
@@ -63,12 +69,17 @@ record OldestRail(Versions versions) implements Rail {
         "internal/test-support,fence-generated,fence-core");
   }
 
-  private List<String> overrides() {
-    return List.of(
-        "-Djooq.version=" + oldest("jooq"),
-        "-Djooq.codegen.version=" + oldest("jooq.codegen"),
-        "-Dflyway.version=" + oldest("flyway"),
-        "-Dpostgresql.version=" + oldest("postgresql"));
+  /** Edits the POM, because a command-line property would also change Spring Boot's BOM. */
+  private void useOldestVersions(Path pom) throws IOException {
+    String text = Files.readString(pom);
+    for (String name : DEPENDENCIES) {
+      String element = "<" + name + ".version>";
+      if (!text.contains(element)) {
+        throw new RailException("the parent POM has no property " + element);
+      }
+      text = text.replaceFirst(Pattern.quote(element) + "[^<]+", element + oldest(name));
+    }
+    Files.writeString(pom, text);
   }
 
   private String oldest(String dependency) {
