@@ -19,8 +19,13 @@ COMMENT ON TABLE payout_ledger IS 'Payouts with a committed handoff. A row does 
 -- Returns whether a row belongs to the current scope. During a handoff callback, the fence sets durable.scopes to the job's scope key.
 -- PL/pgSQL resolves names at run time, so this migration can run before the library's.
 CREATE FUNCTION is_current_scope(scope_id text) RETURNS boolean LANGUAGE plpgsql STABLE AS $$
+DECLARE
+    scopes bigint[] := nullif(current_setting('durable.scopes', true), '')::bigint[];
 BEGIN
-    RETURN durable.scope_key(scope_id) = ANY (nullif(current_setting('durable.scopes', true), '')::bigint[]);
+    IF scopes IS NULL THEN -- hiding every row instead would make a revocation silently do nothing
+        RAISE insufficient_privilege USING MESSAGE = 'No scope is set. Call durable.read_scope() in this transaction first';
+    END IF;
+    RETURN durable.scope_key(scope_id) = ANY (scopes);
 END
 $$;
 

@@ -64,7 +64,7 @@ final class GettingStartedPage {
         for (String command : block.text().lines().toList()) {
           output = shell.run(command);
         }
-      } else {
+      } else if (!block.language().equals("xml")) { // XML without a file name is part of a POM
         assertThat(output.lines().map(String::strip))
             .containsSubsequence(block.text().lines().toList());
       }

@@ -3,7 +3,6 @@ package dev.handofffence.shop;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.testing.PostgresServer;
-import java.io.ByteArrayInputStream;
 import java.io.File;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -13,10 +12,10 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.codegen.GenerationTool;
 import org.jooq.impl.DSL;
-import org.jooq.meta.jaxb.Configuration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -24,8 +23,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs docs/getting-started.md without Maven, using unique role and database names because the
- * server may be shared. {@link GettingStartedRail} runs the exact commands.
+ * Runs docs/getting-started.md and docs/fence-execute.md without Maven, using unique role and
+ * database names because the server may be shared. {@link GettingStartedRail} runs the exact
+ * commands.
  */
 @Timeout(300)
 @Tag("slow")
@@ -43,7 +43,9 @@ class GettingStartedTest {
   @AfterEach
   void dropDatabaseAndRole() {
     execute("DROP DATABASE IF EXISTS " + name + " WITH (FORCE)");
-    execute("DROP ROLE IF EXISTS " + name);
+    for (String suffix : List.of("", "_runtime", "_dispatcher", "_operator", "_back_office")) {
+      execute("DROP ROLE IF EXISTS " + name + suffix);
+    }
   }
 
   @Test
@@ -79,30 +81,61 @@ class GettingStartedTest {
   }
 
   @Test
-  void documentedGenerator_writesTheTypes() throws Exception {
-    Path migrations = Files.createDirectories(folder.resolve("src/main/resources/db/migration"));
-    Files.writeString(migrations.resolve("V1__shop.sql"), "CREATE TABLE orders (id integer)");
+  void fenceGuide_paysOnlyTheAuthorizedSeller() throws Exception {
+    execute("CREATE ROLE " + name + " LOGIN PASSWORD 'change-me'");
+    execute("CREATE DATABASE " + name + " OWNER " + name);
+    GettingStartedPage page =
+        new GettingStartedPage(
+            "fence-execute.md",
+            folder,
+            text ->
+                text.replace("shop_", name + "_")
+                    .replace("\"shop\"", '"' + name + '"')
+                    .replace("jdbc:postgresql://localhost:5432/shop", server.jdbcUrl(name)));
+
+    page.runSteps(
+        command -> {
+          execute(Files.readString(folder.resolve("roles.sql")));
+          generateTypes();
+          String output = run(command);
+          assertThat(output).containsOnlyOnce("cents to seller");
+          return output;
+        });
+
+    String backOffice = name + "_back_office";
+    execute("CREATE ROLE " + backOffice + " LOGIN PASSWORD 'change-me'");
+    connectAs(name).execute(Files.readString(folder.resolve("back-office.sql")));
+    String revocation = "UPDATE payout_authority SET authorized = false WHERE seller_id = 1";
+    assertThat(connectAs(backOffice).execute(revocation)).isOne();
+  }
+
+  private DSLContext connectAs(String role) {
+    return DSL.using(server.dataSource(name, role, "change-me"), SQLDialect.POSTGRES);
+  }
+
+  /** Runs the guide's generator, without this module's migrations on its class path. */
+  private void generateTypes() throws Exception {
     String generator =
         GENERATOR
-            .matcher(Files.readString(Path.of("../docs/migrations.md")))
+            .matcher(Files.readString(Path.of("../docs/fence-execute.md")))
             .results()
             .findAny()
             .orElseThrow()
             .group();
-    Configuration configuration =
-        GenerationTool.load(
-            new ByteArrayInputStream(
-                ("<configuration>" + generator + "</configuration>")
-                    .getBytes(StandardCharsets.UTF_8)));
-    configuration.setBasedir(folder.toString());
-    configuration.getGenerator().getTarget().setDirectory(folder.resolve("generated").toString());
-    System.setProperty("FENCE_CODEGEN_URL", server.superuserUrl());
-    GenerationTool.generate(configuration);
-
-    assertThat(folder.resolve("generated/shop/db/Tables.java")).content().contains("ORDERS");
-    assertThat(folder.resolve("generated/shop/db/durable/Routines.java"))
-        .content()
-        .contains("readScope");
+    Path configuration = folder.resolve("jooq.xml");
+    Files.writeString(
+        configuration,
+        "<configuration><logging>WARN</logging>%s<basedir>%s</basedir></configuration>"
+            .formatted(generator, folder));
+    run(
+        "java",
+        Stream.of(
+            "-XX:TieredStopAtLevel=1",
+            "-DFENCE_CODEGEN_URL=" + server.superuserUrl(),
+            "-cp",
+            libraries(),
+            GenerationTool.class.getName(),
+            configuration.toString()));
   }
 
   private void compile() throws Exception {
@@ -160,9 +193,12 @@ class GettingStartedTest {
       String version = valueOf(property, pom);
       assertThat(page).contains("<version>" + version + "</version>", ":" + version + "\")");
     }
-    assertThat(Path.of("../docs/migrations.md"))
-        .content()
-        .contains("<version>" + valueOf("jooq.version", pom) + "</version>");
+    for (String property :
+        List.of("jackson.version", "flyway.version", "jooq.version", "revision")) {
+      assertThat(Path.of("../docs/fence-execute.md"))
+          .content()
+          .contains("<version>" + valueOf(property, pom) + "</version>");
+    }
     assertThat(page).contains("fence-core:" + valueOf("revision", pom));
     assertThat(page).contains("<fence.version>" + valueOf("revision", pom) + "<");
   }

@@ -31,7 +31,9 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.jooq.SQLDialect;
 import org.jooq.exception.DataAccessException;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -39,6 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests executors that call {@code fence.execute} in their own transaction. The executors connect
@@ -179,9 +182,21 @@ class SendPayoutTest {
     assertPaidOnce();
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {RUNTIME, OWNER})
+  void revocationWithoutAScope_fails(String role) {
+    var revocation =
+        DSL.using(database.as(role), SQLDialect.POSTGRES)
+            .update(PAYOUT_AUTHORITY)
+            .set(PAYOUT_AUTHORITY.AUTHORIZED, false)
+            .where(PAYOUT_AUTHORITY.SCOPE_ID.eq(SCOPE), PAYOUT_AUTHORITY.SELLER_ID.eq(SELLER));
+
+    assertThatThrownBy(revocation::execute).hasMessageContaining("durable.read_scope()");
+  }
+
   @Test
   void runtimeRole_isConfinedToTheCurrentScope() {
-    assertThat(database.runtime().fetchCount(PAYOUT_AUTHORITY)).isZero();
+    assertForbidden(() -> database.runtime().fetchCount(PAYOUT_AUTHORITY));
     assertForbidden(() -> database.runtime().deleteFrom(PAYOUT_LEDGER).execute());
     assertForbidden(
         () -> database.runtime().execute("ALTER TABLE payout_ledger DISABLE ROW LEVEL SECURITY"));

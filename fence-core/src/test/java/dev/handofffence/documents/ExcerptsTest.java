@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Checks that the documentation's excerpts from the example application match its source files,
- * ignoring whitespace and Java line comments.
+ * ignoring whitespace, imports and Java comments.
  */
 class ExcerptsTest {
 
@@ -28,7 +28,7 @@ class ExcerptsTest {
     List<String> excerpts =
         Page.all().stream()
             .flatMap(page -> page.blocks().stream())
-            .filter(block -> block.file().equals(source.getFileName().toString()))
+            .filter(block -> Path.of(block.file()).endsWith(source.getFileName()))
             .map(Block::text)
             .map(ExcerptsTest::normalize)
             .toList();
@@ -38,6 +38,6 @@ class ExcerptsTest {
   }
 
   private static String normalize(String code) {
-    return code.replaceAll("//.*|\\s", "");
+    return code.replaceAll("(?m)^(package|import) .*|/\\*(?s:.*?)\\*/|//.*|\\s", "");
   }
 }
