@@ -37,7 +37,7 @@ class PublicRecordsTest {
     }
 
     assertThat(records)
-        .as("public records; return an interface, or accept a final class with a factory")
+        .as("public records; return an interface, or accept a sealed interface with a factory")
         .containsExactlyInAnyOrderElementsOf(ALLOWED);
   }
 

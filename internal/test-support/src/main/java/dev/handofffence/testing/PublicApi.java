@@ -30,16 +30,26 @@ public final class PublicApi {
   }
 
   /**
-   * Fails if the API differs from the snapshot. {@code -Dfence.docs.write=true} updates the
-   * snapshot instead.
+   * Fails if the API breaks the {@link ApiRules} or differs from the snapshot. {@code
+   * -Dfence.docs.write=true} updates the snapshot, but does not waive the rules.
    *
    * @param exported one class from each exported package of the module under test
    */
   public static void verifySnapshot(Class<?>... exported) throws IOException, URISyntaxException {
     Path classes = Path.of(exported[0].getProtectionDomain().getCodeSource().getLocation().toURI());
-    String actual =
-        new PublicApi(classes)
-            .text(Stream.of(exported).map(Class::getPackageName).toArray(String[]::new));
+    List<Class<?>> types =
+        Stream.of(exported)
+            .map(Class::getPackageName)
+            .flatMap(new PublicApi(classes)::typesOf)
+            .filter(PublicApi::isVisible)
+            .toList();
+    List<String> violations =
+        types.stream().flatMap(type -> ApiRules.violations(type).stream()).toList();
+    if (!violations.isEmpty()) {
+      throw new AssertionError(
+          "The public API breaks its conventions:\n" + String.join("\n", violations));
+    }
+    String actual = text(types);
     if (Boolean.getBoolean("fence.docs.write")) {
       Files.createDirectories(SNAPSHOT.getParent());
       Files.writeString(SNAPSHOT, actual);
@@ -62,12 +72,8 @@ public final class PublicApi {
   }
 
   /** Returns one line per type and member, sorted by name. */
-  private String text(String... packages) {
-    return Stream.of(packages)
-        .flatMap(this::typesOf)
-        .filter(PublicApi::isVisible)
-        .flatMap(PublicApi::lines)
-        .collect(Collectors.joining("\n", "", "\n"));
+  private static String text(List<Class<?>> types) {
+    return types.stream().flatMap(PublicApi::lines).collect(Collectors.joining("\n", "", "\n"));
   }
 
   private Stream<Class<?>> typesOf(String packageName) {
@@ -102,7 +108,7 @@ public final class PublicApi {
         && (outer == null || isVisible(outer));
   }
 
-  private static boolean isVisible(int modifiers) {
+  static boolean isVisible(int modifiers) {
     return Modifier.isPublic(modifiers) || Modifier.isProtected(modifiers);
   }
 
