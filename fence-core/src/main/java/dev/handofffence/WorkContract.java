@@ -1,21 +1,11 @@
 package dev.handofffence;
 
-import static dev.handofffence.internal.validation.Arguments.between;
-import static dev.handofffence.internal.validation.Arguments.format;
-import static dev.handofffence.internal.validation.Arguments.invalid;
 
 import dev.handofffence.internal.codec.PayloadCodecs;
-import dev.handofffence.internal.store.Identifiers;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 
 /**
  * Defines a job type: its name, payload and result types, provider safety and policies. Immutable;
@@ -34,57 +24,7 @@ import java.util.regex.Pattern;
  * @param <P> the payload type
  * @param <R> the result type
  */
-public final class WorkContract<P, R> {
-
-  private static final Duration MIN_DURATION = Duration.ofMillis(100);
-  private static final Pattern FORMAT = Pattern.compile("[a-z0-9-]{1,50}");
-  private static final Duration DAY = Duration.ofDays(1);
-
-  private final String name;
-  private final PayloadCodec<P> payload;
-  private final PayloadCodec<R> result;
-  private final ProviderSafety providerSafety;
-  private final Options<P> options;
-
-  /** The optional settings and their defaults. Only {@link #with} modifies them, on a new copy. */
-  private static final class Options<P> {
-    int version = 1;
-    Map<Integer, PayloadCodec<P>> upgrades = Map.of();
-    RetryPolicy retry = RetryPolicy.during(DAY);
-    Optional<Duration> window = Optional.empty();
-    Duration timeout = Duration.ofHours(1);
-    Duration lease = Duration.ofSeconds(30);
-    Duration sendTimeLimit = Duration.ofSeconds(10);
-    Optional<Provider> provider = Optional.empty();
-    Optional<String> destination = Optional.empty();
-
-    Options<P> copy() {
-      Options<P> copy = new Options<>();
-      copy.version = version;
-      copy.upgrades = upgrades;
-      copy.retry = retry;
-      copy.window = window;
-      copy.timeout = timeout;
-      copy.lease = lease;
-      copy.sendTimeLimit = sendTimeLimit;
-      copy.provider = provider;
-      copy.destination = destination;
-      return copy;
-    }
-  }
-
-  private WorkContract(
-      String name,
-      PayloadCodec<P> payload,
-      PayloadCodec<R> result,
-      ProviderSafety providerSafety,
-      Options<P> options) {
-    this.name = name;
-    this.payload = payload;
-    this.result = result;
-    this.providerSafety = providerSafety;
-    this.options = options;
-  }
+public sealed interface WorkContract<P, R> permits DefaultWorkContract {
 
   /**
    * Creates a contract with the built-in codecs. {@code String} is stored as UTF-8, {@code byte[]}
@@ -102,7 +42,7 @@ public final class WorkContract<P, R> {
    * @throws IllegalStateException if JSON is required and neither Jackson 2 nor Jackson 3 is
    *     available
    */
-  public static <P, R> WorkContract<P, R> of(
+  static <P, R> WorkContract<P, R> of(
       String name, Class<P> payload, Class<R> result, ProviderSafety providerSafety) {
     return of(name, PayloadCodecs.of(payload), PayloadCodecs.of(result), providerSafety);
   }
@@ -119,16 +59,9 @@ public final class WorkContract<P, R> {
    * @return a contract with version 1 and default settings
    * @throws FenceException DUR100 if the name or a codec's format name is invalid
    */
-  public static <P, R> WorkContract<P, R> of(
+  static <P, R> WorkContract<P, R> of(
       String name, PayloadCodec<P> payload, PayloadCodec<R> result, ProviderSafety providerSafety) {
-    Identifiers.check("contract name", name);
-    Objects.requireNonNull(providerSafety, "providerSafety");
-    if (payload.format().equals(PayloadCodecs.NONE)) {
-      throw invalid("payload type must not be Void; use an empty String for a job without data");
-    }
-    requireValidFormat(payload, "payload");
-    requireValidFormat(result, "result");
-    return new WorkContract<>(name, payload, result, providerSafety, new Options<>());
+    return DefaultWorkContract.of(name, payload, result, providerSafety);
   }
 
   /**
@@ -141,10 +74,7 @@ public final class WorkContract<P, R> {
    * @throws FenceException DUR100 if the key is invalid, or a required idempotency window is
    *     missing
    */
-  public WorkRequest<P, R> request(String key, P payload) {
-    requireComplete();
-    return new WorkRequest<>(this, key, payload);
-  }
+  WorkRequest<P, R> request(String key, P payload);
 
   /**
    * Sets the retry policy. Default: retry for 1 day with a backoff of 1 second to 15 minutes.
@@ -152,10 +82,7 @@ public final class WorkContract<P, R> {
    * @param policy the retry policy
    * @return a copy with this setting
    */
-  public WorkContract<P, R> retryPolicy(RetryPolicy policy) {
-    Objects.requireNonNull(policy, "policy");
-    return with(copy -> copy.retry = policy);
-  }
+  WorkContract<P, R> retryPolicy(RetryPolicy policy);
 
   /**
    * Sets the maximum duration of an attempt, including the provider call. If the lease duration is
@@ -165,15 +92,7 @@ public final class WorkContract<P, R> {
    * @return a copy with this setting
    * @throws FenceException DUR100 if the value is out of range
    */
-  public WorkContract<P, R> timeout(Duration timeout) {
-    between("timeout", timeout, MIN_DURATION, Duration.ofDays(30));
-    Duration lease = leaseDuration().compareTo(timeout) > 0 ? timeout : leaseDuration();
-    return with(
-        copy -> {
-          copy.timeout = timeout;
-          copy.lease = lease;
-        });
-  }
+  WorkContract<P, R> timeout(Duration timeout);
 
   /**
    * Declares how long the provider remembers an idempotency key (protocol section 5). The window
@@ -189,14 +108,7 @@ public final class WorkContract<P, R> {
    * @throws FenceException DUR100 if the value is out of range or the contract is not {@link
    *     ProviderSafety#PROVIDER_KEYED}
    */
-  public WorkContract<P, R> idempotencyWindow(Duration window) {
-    between("idempotencyWindow", window, MIN_DURATION, Duration.ofDays(3_660));
-    if (providerSafety != ProviderSafety.PROVIDER_KEYED) {
-      throw invalid(
-          "idempotencyWindow requires PROVIDER_KEYED, but the contract is " + providerSafety);
-    }
-    return with(copy -> copy.window = Optional.of(window));
-  }
+  WorkContract<P, R> idempotencyWindow(Duration window);
 
   /**
    * Sets the lease duration. A worker renews the lease while the attempt runs. If the lease
@@ -206,15 +118,7 @@ public final class WorkContract<P, R> {
    * @return a copy with this setting
    * @throws FenceException DUR100 if the value is out of range
    */
-  public WorkContract<P, R> leaseDuration(Duration leaseDuration) {
-    between("leaseDuration", leaseDuration, MIN_DURATION, DAY);
-    if (leaseDuration.compareTo(timeout()) > 0) {
-      throw invalid(
-          "leaseDuration must not exceed the timeout of %s, but was %s"
-              .formatted(format(timeout()), format(leaseDuration)));
-    }
-    return with(copy -> copy.lease = leaseDuration);
-  }
+  WorkContract<P, R> leaseDuration(Duration leaseDuration);
 
   /**
    * Sets how long a handoff authorizes a send (protocol section 8). After this time, {@code
@@ -227,10 +131,7 @@ public final class WorkContract<P, R> {
    * @return a copy with this setting
    * @throws FenceException DUR100 if the value is out of range
    */
-  public WorkContract<P, R> sendTimeLimit(Duration limit) {
-    between("sendTimeLimit", limit, MIN_DURATION, DAY);
-    return with(copy -> copy.sendTimeLimit = limit);
-  }
+  WorkContract<P, R> sendTimeLimit(Duration limit);
 
   /**
    * Assigns this contract to a provider. Unlike most settings, this also affects jobs that are
@@ -241,14 +142,10 @@ public final class WorkContract<P, R> {
    * @param provider the provider whose limits and circuit breaker apply
    * @return a copy with this setting
    */
-  public WorkContract<P, R> provider(Provider provider) {
-    return with(copy -> copy.provider = Optional.of(provider));
-  }
+  WorkContract<P, R> provider(Provider provider);
 
   /** {@return the declared provider, if any} */
-  public Optional<Provider> provider() {
-    return options.provider;
-  }
+  Optional<Provider> provider();
 
   /**
    * Names the system to which this contract's requests go (protocol section 5). Each request
@@ -264,15 +161,10 @@ public final class WorkContract<P, R> {
    * @return a copy with this setting
    * @throws FenceException DUR100 if the name is invalid
    */
-  public WorkContract<P, R> destination(String name) {
-    Identifiers.check("destination", name);
-    return with(copy -> copy.destination = Optional.of(name));
-  }
+  WorkContract<P, R> destination(String name);
 
   /** {@return the name of the system to which this contract's requests go} */
-  public String destination() {
-    return options.destination.or(() -> options.provider.map(Provider::name)).orElse(name);
-  }
+  String destination();
 
   /**
    * Sets the payload version. Increase it for an incompatible payload change, then call {@link
@@ -283,12 +175,7 @@ public final class WorkContract<P, R> {
    * @return a copy with this setting
    * @throws FenceException DUR100 if the version is not positive or already has an upgrade
    */
-  public WorkContract<P, R> version(int version) {
-    if (version < 1 || options.upgrades.containsKey(version)) {
-      throw invalid("version must be positive and have no registered upgrade, but was " + version);
-    }
-    return with(copy -> copy.version = version);
-  }
+  WorkContract<P, R> version(int version);
 
   /**
    * Registers a conversion from another payload version. This is usually an older version, but can
@@ -303,9 +190,7 @@ public final class WorkContract<P, R> {
    * @throws FenceException DUR100 if {@code from} is not positive, is the current version or
    *     already has an upgrade
    */
-  public <O> WorkContract<P, R> upgrade(int from, Class<O> old, Function<O, P> upgrade) {
-    return upgrade(from, PayloadCodecs.of(old), upgrade);
-  }
+  <O> WorkContract<P, R> upgrade(int from, Class<O> old, Function<O, P> upgrade);
 
   /**
    * Registers a conversion from another payload version, which is decoded with a custom codec.
@@ -319,40 +204,22 @@ public final class WorkContract<P, R> {
    * @throws FenceException DUR100 if {@code from} is not positive, is the current version or
    *     already has an upgrade
    */
-  public <O> WorkContract<P, R> upgrade(int from, PayloadCodec<O> old, Function<O, P> upgrade) {
-    if (from < 1 || from == version() || options.upgrades.containsKey(from)) {
-      throw invalid(
-          "'from' must be a positive version that this contract cannot read yet, but was " + from);
-    }
-    Map<Integer, PayloadCodec<P>> newUpgrades = new HashMap<>(options.upgrades);
-    newUpgrades.put(from, PayloadCodecs.upgraded(requireValidFormat(old, "payload"), upgrade));
-    return with(copy -> copy.upgrades = Map.copyOf(newUpgrades));
-  }
+  <O> WorkContract<P, R> upgrade(int from, PayloadCodec<O> old, Function<O, P> upgrade);
 
   /** {@return the contract name} */
-  public String name() {
-    return name;
-  }
+  String name();
 
   /** {@return the payload version of new jobs} */
-  public int version() {
-    return options.version;
-  }
+  int version();
 
   /** {@return how ambiguous outcomes are handled} */
-  public ProviderSafety providerSafety() {
-    return providerSafety;
-  }
+  ProviderSafety providerSafety();
 
   /** {@return the retry policy for requests that do not override it} */
-  public RetryPolicy retryPolicy() {
-    return options.retry;
-  }
+  RetryPolicy retryPolicy();
 
   /** {@return the maximum duration of an attempt} */
-  public Duration timeout() {
-    return options.timeout;
-  }
+  Duration timeout();
 
   /**
    * {@return how long the provider remembers an idempotency key; empty unless {@code
@@ -360,88 +227,34 @@ public final class WorkContract<P, R> {
    *
    * @throws FenceException DUR100 if the window is required, but was not declared
    */
-  public Optional<Duration> idempotencyWindow() {
-    requireComplete();
-    return options.window;
-  }
-
-  void requireComplete() {
-    if (providerSafety == ProviderSafety.PROVIDER_KEYED && options.window.isEmpty()) {
-      throw invalid(
-          "contract %s is PROVIDER_KEYED, but does not say how long the provider remembers a key; add idempotencyWindow(..)"
-              .formatted(name));
-    }
-  }
+  Optional<Duration> idempotencyWindow();
 
   /** {@return how long a lease lasts without renewal} */
-  public Duration leaseDuration() {
-    return options.lease;
-  }
+  Duration leaseDuration();
 
   /** {@return how long a handoff authorizes a send} */
-  public Duration sendTimeLimit() {
-    return options.sendTimeLimit;
-  }
+  Duration sendTimeLimit();
 
   /** {@return the payload codec of the current version} */
-  public PayloadCodec<P> payloadCodec() {
-    return payload;
-  }
+  PayloadCodec<P> payloadCodec();
 
   /** {@return the payload versions that this contract can read} */
-  public Set<Integer> versions() {
-    Set<Integer> versions = new HashSet<>(options.upgrades.keySet());
-    versions.add(version());
-    return versions;
-  }
+  Set<Integer> versions();
 
   /**
    * {@return a codec that decodes the given version, or empty if the version is not supported}
    *
    * @param payloadVersion the version of a stored payload
    */
-  public Optional<PayloadCodec<P>> payloadCodec(int payloadVersion) {
-    return payloadVersion == version()
-        ? Optional.of(payload)
-        : Optional.ofNullable(options.upgrades.get(payloadVersion));
-  }
+  Optional<PayloadCodec<P>> payloadCodec(int payloadVersion);
 
   /** {@return the result codec} */
-  public PayloadCodec<R> resultCodec() {
-    return result;
-  }
+  PayloadCodec<R> resultCodec();
 
   /** {@return whether a successful job has a result; false for {@code Void}} */
-  public boolean hasResult() {
-    return !result.format().equals(PayloadCodecs.NONE);
-  }
+  boolean hasResult();
 
   /** Returns the name and version, for example {@code charge-card/1}. */
   @Override
-  public String toString() {
-    return name + "/" + version();
-  }
-
-  private WorkContract<P, R> with(Consumer<Options<P>> change) {
-    Options<P> changed = options.copy();
-    change.accept(changed);
-    if (changed.window.isPresent() && changed.window.get().compareTo(changed.timeout) <= 0) {
-      throw invalid(
-          "timeout (%s) must be shorter than idempotencyWindow (%s); first call %s"
-              .formatted(
-                  format(changed.timeout),
-                  format(changed.window.get()),
-                  changed.window.equals(options.window)
-                      ? "idempotencyWindow() with a longer duration"
-                      : "timeout() with a shorter duration"));
-    }
-    return new WorkContract<>(name, payload, result, providerSafety, changed);
-  }
-
-  private static <T> PayloadCodec<T> requireValidFormat(PayloadCodec<T> codec, String parameter) {
-    if (!FORMAT.matcher(codec.format()).matches()) {
-      throw invalid(parameter + " codec format must be 1 to 50 characters from a-z 0-9 -");
-    }
-    return codec;
-  }
+  String toString();
 }

@@ -1,15 +1,7 @@
 package dev.handofffence;
 
-import static dev.handofffence.internal.validation.Arguments.invalid;
-import static java.util.Objects.requireNonNull;
 
-import dev.handofffence.internal.validation.Arguments;
-import dev.handofffence.internal.validation.TimeoutMappings;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jooq.DSLContext;
@@ -40,59 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param <P> the payload type
  * @param <R> the result type
  */
-public final class WorkDefinition<P, R> {
-
-  private final WorkContract<P, R> contract;
-  private final Body<P, R> body;
-  private final Options<P, R> options;
-
-  /** What an attempt runs. */
-  private sealed interface Body<P, R> {
-    WorkExecutor<P, R> executor();
-  }
-
-  /** An executor that runs its own handoff. */
-  private record Custom<P, R>(WorkExecutor<P, R> executor) implements Body<P, R> {}
-
-  /** A handoff that the definition configures, and the call that follows it. */
-  private record Managed<P, R>(
-      Function<WorkContext<P, R>, Handoff<Void, R>> handoff,
-      Function<Handoff<Void, R>, WorkExecutor<P, R>> call)
-      implements Body<P, R> {
-    @Override
-    public WorkExecutor<P, R> executor() {
-      return work -> call.apply(handoff.apply(work)).execute(work);
-    }
-  }
-
-  /** The optional settings and their defaults. Only {@link #with} modifies them, on a new copy. */
-  private static final class Options<P, R> {
-    @Nullable ProviderAdapter<P, R> adapter;
-    Function<String, Optional<String>> account = scope -> Optional.empty();
-    @Nullable WorkReconciler<P, R> reconciler;
-    LookupDelay lookupDelay = LookupDelay.unbounded();
-    @Nullable WorkCompletionHandler<P, R> callback;
-    @Nullable WorkBatchCompletionHandler<P, R> batchCallback;
-    final List<UnaryOperator<WorkExecutor<P, R>>> decorators = new ArrayList<>();
-
-    Options<P, R> copy() {
-      Options<P, R> copy = new Options<>();
-      copy.adapter = adapter;
-      copy.account = account;
-      copy.reconciler = reconciler;
-      copy.lookupDelay = lookupDelay;
-      copy.callback = callback;
-      copy.batchCallback = batchCallback;
-      copy.decorators.addAll(decorators);
-      return copy;
-    }
-  }
-
-  private WorkDefinition(WorkContract<P, R> contract, Body<P, R> body, Options<P, R> options) {
-    this.contract = contract;
-    this.body = body;
-    this.options = options;
-  }
+public sealed interface WorkDefinition<P, R> permits DefaultWorkDefinition {
 
   /**
    * Starts a definition.
@@ -104,9 +44,8 @@ public final class WorkDefinition<P, R> {
    * @throws FenceException DUR100 if a {@link ProviderSafety#PROVIDER_KEYED} contract has no
    *     idempotency window
    */
-  public static <P, R> AuthorizationStep<P, R> of(WorkContract<P, R> contract) {
-    requireNonNull(contract, "contract").requireComplete();
-    return new AuthorizationStep<>(contract);
+  static <P, R> AuthorizationStep<P, R> of(WorkContract<P, R> contract) {
+    return DefaultWorkDefinition.of(contract);
   }
 
   /**
@@ -117,10 +56,7 @@ public final class WorkDefinition<P, R> {
    * @return a copy with this setting
    * @throws FenceException DUR100 if the definition has a custom executor
    */
-  public WorkDefinition<P, R> ifDenied(WorkExit.NoEffect<R> exit) {
-    requireNonNull(exit, "exit");
-    return withHandoff("ifDenied", next -> next.ifDenied(exit));
-  }
+  WorkDefinition<P, R> ifDenied(WorkExit.NoEffect<R> exit);
 
   /**
    * Maps an exception from the provider call to an exit. By default, every exception is an
@@ -139,13 +75,8 @@ public final class WorkDefinition<P, R> {
    *     the function maps the example to an exit without effect, or if the definition has a custom
    *     executor
    */
-  public <X extends Exception> WorkDefinition<P, R> ifThrown(
-      Class<X> type, Function<? super X, ? extends WorkExit<R>> exit) {
-    Arguments.specificException(type);
-    requireNonNull(exit, "exit");
-    TimeoutMappings.check(type, exit);
-    return withHandoff("ifThrown", next -> next.ifThrown(type, exit));
-  }
+  <X extends Exception> WorkDefinition<P, R> ifThrown(
+      Class<X> type, Function<? super X, ? extends WorkExit<R>> exit);
 
   /**
    * Takes the provider's ID of the operation from the result of a successful call, as {@link
@@ -155,10 +86,7 @@ public final class WorkDefinition<P, R> {
    * @return a copy with this setting
    * @throws FenceException DUR100 if the definition has a custom executor
    */
-  public WorkDefinition<P, R> reference(Function<? super R, String> reference) {
-    requireNonNull(reference, "reference");
-    return withHandoff("reference", next -> next.reference(reference));
-  }
+  WorkDefinition<P, R> reference(Function<? super R, String> reference);
 
   /**
    * Sets the reconciler, which asks the provider about an ambiguous outcome. Default: the adapter's
@@ -170,26 +98,7 @@ public final class WorkDefinition<P, R> {
    * @throws FenceException DUR100 if the contract is {@link ProviderSafety#MANUAL_RESOLUTION}, or
    *     if the delay is shorter than the adapter's bound
    */
-  public WorkDefinition<P, R> reconcile(LookupDelay delay, WorkReconciler<P, R> reconciler) {
-    requireNonNull(delay, "delay");
-    requireNonNull(reconciler, "reconciler");
-    if (contract.providerSafety() == ProviderSafety.MANUAL_RESOLUTION) {
-      throw invalid(
-          "contract %s is MANUAL_RESOLUTION, so its reconciler would never run; declare RECONCILE_BEFORE_RETRY"
-              .formatted(contract.name()));
-    }
-    Duration minimum = adapter().flatMap(each -> each.lookupDelay().bound()).orElse(Duration.ZERO);
-    if (delay.bound().orElse(minimum).compareTo(minimum) < 0) {
-      throw invalid(
-          "the lookup delay of contract %s must be at least %s, which its adapter declares"
-              .formatted(contract.name(), Arguments.format(minimum)));
-    }
-    return with(
-        copy -> {
-          copy.reconciler = reconciler;
-          copy.lookupDelay = delay;
-        });
-  }
+  WorkDefinition<P, R> reconcile(LookupDelay delay, WorkReconciler<P, R> reconciler);
 
   /**
    * Sets the callback that updates your tables when a job finishes. Default: none.
@@ -198,11 +107,7 @@ public final class WorkDefinition<P, R> {
    * @return a copy with this setting
    * @throws FenceException DUR100 if this definition already has a completion callback
    */
-  public WorkDefinition<P, R> onCompletion(WorkCompletionHandler<P, R> callback) {
-    requireNonNull(callback, "callback");
-    requireNoCallback();
-    return with(copy -> copy.callback = callback);
-  }
+  WorkDefinition<P, R> onCompletion(WorkCompletionHandler<P, R> callback);
 
   /**
    * Sets a callback that updates your tables for several finished jobs in one transaction. Use it
@@ -212,23 +117,7 @@ public final class WorkDefinition<P, R> {
    * @return a copy with this setting
    * @throws FenceException DUR100 if this definition already has a completion callback
    */
-  public WorkDefinition<P, R> onCompletionBatch(WorkBatchCompletionHandler<P, R> callback) {
-    requireNonNull(callback, "callback");
-    requireNoCallback();
-    return with(copy -> copy.batchCallback = callback);
-  }
-
-  private void requireNoCallback() {
-    if (hasCallback()) {
-      throw invalid(
-          "contract %s has two completion callbacks; combine them into one"
-              .formatted(contract.name()));
-    }
-  }
-
-  private boolean hasCallback() {
-    return options.callback != null || options.batchCallback != null;
-  }
+  WorkDefinition<P, R> onCompletionBatch(WorkBatchCompletionHandler<P, R> callback);
 
   /**
    * Sets the account at the provider that the jobs of a scope use. It is part of each request's
@@ -244,15 +133,7 @@ public final class WorkDefinition<P, R> {
    * @return a copy with this setting
    * @throws FenceException DUR100 if the definition has an adapter, which names the account itself
    */
-  public WorkDefinition<P, R> account(Function<String, Optional<String>> account) {
-    requireNonNull(account, "account");
-    if (options.adapter != null) {
-      throw invalid(
-          "contract %s takes its account from its adapter; remove account(..)"
-              .formatted(contract.name()));
-    }
-    return with(copy -> copy.account = account);
-  }
+  WorkDefinition<P, R> account(Function<String, Optional<String>> account);
 
   /**
    * Runs code around every attempt, for example to time it. All other settings still apply, whether
@@ -266,20 +147,13 @@ public final class WorkDefinition<P, R> {
    *     the given one
    * @return a copy with this decorator
    */
-  public WorkDefinition<P, R> wrap(UnaryOperator<WorkExecutor<P, R>> decorator) {
-    requireNonNull(decorator, "decorator");
-    return with(copy -> copy.decorators.add(decorator));
-  }
+  WorkDefinition<P, R> wrap(UnaryOperator<WorkExecutor<P, R>> decorator);
 
   /** {@return the contract whose jobs this definition runs} */
-  public WorkContract<P, R> contract() {
-    return contract;
-  }
+  WorkContract<P, R> contract();
 
   /** {@return the adapter that makes the provider call, if any} */
-  public Optional<ProviderAdapter<P, R>> adapter() {
-    return Optional.ofNullable(options.adapter);
-  }
+  Optional<ProviderAdapter<P, R>> adapter();
 
   /**
    * Checks that the definition is complete, and builds the code that a worker runs for each
@@ -290,84 +164,26 @@ public final class WorkDefinition<P, R> {
    * @throws FenceException DUR100 if a required reconciler is missing, or if an executor implements
    *     a reconciler or completion callback and the definition declares none
    */
-  public WorkExecutor<P, R> executor() {
-    if (body instanceof Managed<P, R>
-        && options.reconciler == null
-        && contract.providerSafety() == ProviderSafety.RECONCILE_BEFORE_RETRY) {
-      throw invalid(
-          "contract %s is RECONCILE_BEFORE_RETRY, but its definition has no reconciler; add reconcile(..) or declare MANUAL_RESOLUTION"
-              .formatted(contract.name()));
-    }
-    WorkExecutor<P, R> executor = requireDeclared(body.executor());
-    for (UnaryOperator<WorkExecutor<P, R>> decorator : options.decorators) {
-      executor = requireDeclared(requireNonNull(decorator.apply(executor), "decorated executor"));
-    }
-    return executor;
-  }
-
-  /** An executor's other interfaces declare nothing, although its author may expect them to. */
-  private WorkExecutor<P, R> requireDeclared(WorkExecutor<P, R> executor) {
-    String missing;
-    if (executor instanceof WorkCompletionHandler<?, ?> && !hasCallback()) {
-      missing = "onCompletion";
-    } else if (executor instanceof WorkBatchCompletionHandler<?, ?> && !hasCallback()) {
-      missing = "onCompletionBatch";
-    } else if (executor instanceof WorkReconciler<?, ?>
-        && options.reconciler == null
-        && contract.providerSafety() != ProviderSafety.MANUAL_RESOLUTION) {
-      missing = "reconcile";
-    } else {
-      return executor;
-    }
-    throw invalid(
-        "%s.%s would never run; add %s(..) to the definition of contract %s"
-            .formatted(executor.getClass().getName(), missing, missing, contract.name()));
-  }
+  WorkExecutor<P, R> executor();
 
   /**
    * {@return the {@linkplain #account account} that the jobs of a scope use, if any}
    *
    * @param scope the scope of the job
    */
-  public Optional<String> accountOf(String scope) {
-    return options.account.apply(scope);
-  }
+  Optional<String> accountOf(String scope);
 
   /** {@return the reconciler, if any} */
-  public Optional<WorkReconciler<P, R>> reconciler() {
-    return Optional.ofNullable(options.reconciler);
-  }
+  Optional<WorkReconciler<P, R>> reconciler();
 
   /** {@return the delay that was declared with the reconciler; unbounded if none was declared} */
-  public LookupDelay lookupDelay() {
-    return options.lookupDelay;
-  }
+  LookupDelay lookupDelay();
 
   /** {@return the callback that was passed to {@link #onCompletion}, if any} */
-  public Optional<WorkCompletionHandler<P, R>> completionHandler() {
-    return Optional.ofNullable(options.callback);
-  }
+  Optional<WorkCompletionHandler<P, R>> completionHandler();
 
   /** {@return the callback that was passed to {@link #onCompletionBatch}, if any} */
-  public Optional<WorkBatchCompletionHandler<P, R>> batchCompletionHandler() {
-    return Optional.ofNullable(options.batchCallback);
-  }
-
-  private WorkDefinition<P, R> with(Consumer<Options<P, R>> change) {
-    Options<P, R> changed = options.copy();
-    change.accept(changed);
-    return new WorkDefinition<>(contract, body, changed);
-  }
-
-  private WorkDefinition<P, R> withHandoff(String name, UnaryOperator<Handoff<Void, R>> setting) {
-    if (!(body instanceof Managed<P, R> managed)) {
-      throw invalid(
-          "the executor of contract %s runs its own handoff; call %s(..) on work.handOff(..) instead of on the definition"
-              .formatted(contract.name(), name));
-    }
-    return new WorkDefinition<>(
-        contract, new Managed<>(managed.handoff().andThen(setting), managed.call()), options);
-  }
+  Optional<WorkBatchCompletionHandler<P, R>> batchCompletionHandler();
 
   /**
    * A definition that still needs its authorization.
@@ -375,13 +191,7 @@ public final class WorkDefinition<P, R> {
    * @param <P> the payload type
    * @param <R> the result type
    */
-  public static final class AuthorizationStep<P, R> {
-
-    private final WorkContract<P, R> contract;
-
-    private AuthorizationStep(WorkContract<P, R> contract) {
-      this.contract = contract;
-    }
+  sealed interface AuthorizationStep<P, R> permits DefaultWorkDefinition.DefaultAuthorizationStep {
 
     /**
      * Sets the check that runs in the handoff transaction of every attempt.
@@ -389,9 +199,7 @@ public final class WorkDefinition<P, R> {
      * @param authorization decides whether the provider may still be called
      * @return the step that sets the provider call
      */
-    public CallStep<P, R> authorize(Authorization<P, R> authorization) {
-      return new CallStep<>(contract, requireNonNull(authorization, "authorization"));
-    }
+    CallStep<P, R> authorize(Authorization<P, R> authorization);
 
     /**
      * Declares that nothing in your tables can revoke a job. The handoff still checks that the
@@ -399,9 +207,7 @@ public final class WorkDefinition<P, R> {
      *
      * @return the step that sets the provider call
      */
-    public CallStep<P, R> alwaysAuthorized() {
-      return authorize((tx, work) -> true);
-    }
+    CallStep<P, R> alwaysAuthorized();
 
     /**
      * Sets a custom executor, which runs the handoff and calls the provider itself. Declare the
@@ -410,10 +216,7 @@ public final class WorkDefinition<P, R> {
      * @param executor runs each attempt
      * @return the definition
      */
-    public WorkDefinition<P, R> execute(WorkExecutor<P, R> executor) {
-      return new WorkDefinition<>(
-          contract, new Custom<>(requireNonNull(executor, "executor")), new Options<>());
-    }
+    WorkDefinition<P, R> execute(WorkExecutor<P, R> executor);
   }
 
   /**
@@ -423,15 +226,7 @@ public final class WorkDefinition<P, R> {
    * @param <P> the payload type
    * @param <R> the result type
    */
-  public static final class CallStep<P, R> {
-
-    private final WorkContract<P, R> contract;
-    private final Authorization<P, R> authorization;
-
-    private CallStep(WorkContract<P, R> contract, Authorization<P, R> authorization) {
-      this.contract = contract;
-      this.authorization = authorization;
-    }
+  sealed interface CallStep<P, R> permits DefaultWorkDefinition.DefaultCallStep {
 
     /**
      * Sets a call that maps the provider's response to an exit, such as {@link WorkExit#succeeded}
@@ -440,10 +235,7 @@ public final class WorkDefinition<P, R> {
      * @param call returns the exit; null is an ambiguous outcome
      * @return the definition
      */
-    public WorkDefinition<P, R> send(Call<P, R> call) {
-      requireNonNull(call, "call");
-      return define(handoff -> work -> handoff.thenSend(key -> call.call(work)));
-    }
+    WorkDefinition<P, R> send(Call<P, R> call);
 
     /**
      * Takes the call, the mapping of its responses and the reconciler from an adapter.
@@ -452,24 +244,7 @@ public final class WorkDefinition<P, R> {
      * @return the definition
      * @throws FenceException DUR100 if the contract does not suit the provider
      */
-    public WorkDefinition<P, R> sendWith(ProviderAdapter<P, R> adapter) {
-      requireNonNull(adapter, "adapter").checkContract(contract);
-      return define(
-              handoff -> work -> adapter.execute(contract, work, new AdapterHandoff<>(handoff)))
-          .with(
-              copy -> {
-                copy.adapter = adapter;
-                copy.account = adapter::account;
-                copy.reconciler = adapter.reconciler().orElse(null);
-                copy.lookupDelay = requireNonNull(adapter.lookupDelay(), "lookupDelay");
-              });
-    }
-
-    private WorkDefinition<P, R> define(Function<Handoff<Void, R>, WorkExecutor<P, R>> call) {
-      Body<P, R> body =
-          new Managed<>(work -> work.handOff(tx -> authorization.allows(tx, work)), call);
-      return new WorkDefinition<>(contract, body, new Options<>());
-    }
+    WorkDefinition<P, R> sendWith(ProviderAdapter<P, R> adapter);
   }
 
   /**
@@ -479,7 +254,7 @@ public final class WorkDefinition<P, R> {
    * @param <R> the result type
    */
   @FunctionalInterface
-  public interface Authorization<P, R> {
+  interface Authorization<P, R> {
 
     /**
      * Checks that the effect is still authorized. Lock the rows that the decision depends on. Any
@@ -500,7 +275,7 @@ public final class WorkDefinition<P, R> {
    * @param <R> the result type
    */
   @FunctionalInterface
-  public interface Call<P, R> {
+  interface Call<P, R> {
 
     /**
      * Calls the provider once. Send {@link Work#providerKey} as the idempotency key.

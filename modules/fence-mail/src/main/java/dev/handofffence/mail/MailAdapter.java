@@ -14,7 +14,7 @@ import jakarta.mail.internet.AddressException;
 import java.util.Optional;
 
 /** Composes a job's message, connects, and sends the message after the handoff. */
-record MailAdapter<P>(MailServer server, MailServer.Composer<P> composer)
+record MailAdapter<P>(DefaultMailServer server, MailServer.Composer<P> composer)
     implements ProviderAdapter<P, Void> {
 
   private static final System.Logger LOG = System.getLogger(MailAdapter.class.getName());
@@ -22,7 +22,7 @@ record MailAdapter<P>(MailServer server, MailServer.Composer<P> composer)
   @Override
   public void checkContract(WorkContract<P, Void> contract) {
     if (contract.providerSafety() == ProviderSafety.PROVIDER_KEYED) {
-      throw MailServer.invalid(
+      throw DefaultMailServer.invalid(
           "contract %s is PROVIDER_KEYED, but SMTP has no idempotency keys; declare MANUAL_RESOLUTION or IDEMPOTENT"
               .formatted(contract.name()));
     }

@@ -1,22 +1,15 @@
 package dev.handofffence.mail;
 
-import static java.util.Objects.requireNonNull;
-import static java.util.Objects.requireNonNullElse;
 
 import dev.handofffence.FenceException;
-import dev.handofffence.Problem;
 import dev.handofffence.Provider;
 import dev.handofffence.ProviderAdapter;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
-import jakarta.mail.Authenticator;
-import jakarta.mail.MessagingException;
-import jakarta.mail.PasswordAuthentication;
 import jakarta.mail.Session;
 import jakarta.mail.internet.MimeMessage;
 import java.time.Duration;
-import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,29 +37,7 @@ import org.jspecify.annotations.Nullable;
  * Unless the session sets other timeouts, connecting may take 10 seconds, and each read or write 2
  * minutes.
  */
-public final class MailServer {
-
-  private final Session session;
-  private final String protocol;
-  private final @Nullable String host;
-  private final int port;
-  private final @Nullable String username;
-  private final @Nullable String password;
-
-  private MailServer(
-      Session session,
-      String protocol,
-      @Nullable String host,
-      int port,
-      @Nullable String username,
-      @Nullable String password) {
-    this.session = session;
-    this.protocol = protocol;
-    this.host = host;
-    this.port = port;
-    this.username = username;
-    this.password = password;
-  }
+public sealed interface MailServer permits DefaultMailServer {
 
   /**
    * Uses the server, credentials and TLS settings of a session. Opens no connection.
@@ -76,7 +47,7 @@ public final class MailServer {
    * @throws FenceException DUR100 if {@code mail.transport.protocol} is not {@code smtp} or {@code
    *     smtps}
    */
-  public static MailServer of(Session session) {
+  static MailServer of(Session session) {
     return of(session, null, null, -1);
   }
 
@@ -91,21 +62,9 @@ public final class MailServer {
    * @return the server
    * @throws FenceException DUR100 if the protocol, port or envelope sender is invalid
    */
-  public static MailServer of(
+  static MailServer of(
       Session session, @Nullable String protocol, @Nullable String host, int port) {
-    String name =
-        requireNonNullElse(
-            protocol, requireNonNullElse(session.getProperty("mail.transport.protocol"), "smtp"));
-    if (!name.equals("smtp") && !name.equals("smtps")) {
-      throw invalid("protocol must be smtp or smtps, but was " + name);
-    } else if (port != -1 && (port < 1 || port > 65_535)) {
-      throw invalid("port must be -1 or between 1 and 65,535, but was " + port);
-    }
-    Session copy = copy(session, "mail." + name + ".");
-    if (!JobMessage.isAscii(requireNonNullElse(copy.getProperty("mail." + name + ".from"), ""))) {
-      throw invalid("mail." + name + ".from must be an ASCII address");
-    }
-    return new MailServer(copy, name, host, port, null, null);
+    return DefaultMailServer.of(session, protocol, host, port);
   }
 
   /**
@@ -122,8 +81,7 @@ public final class MailServer {
    * @return the contract
    * @throws FenceException DUR100 if the name is invalid
    */
-  public static <P> WorkContract<P, Void> contract(
-      String name, Class<P> payload, ProviderSafety safety) {
+  static <P> WorkContract<P, Void> contract(String name, Class<P> payload, ProviderSafety safety) {
     return WorkContract.of(name, payload, Void.class, safety)
         .provider(Provider.named("mail").circuitBreaker(5, Duration.ofSeconds(30)))
         .sendTimeLimit(Duration.ofMinutes(1));
@@ -136,10 +94,7 @@ public final class MailServer {
    * @param password the password; null or empty for the default
    * @return a copy with this setting
    */
-  public MailServer login(@Nullable String username, @Nullable String password) {
-    return new MailServer(
-        session, protocol, host, port, emptyToNull(username), emptyToNull(password));
-  }
+  MailServer login(@Nullable String username, @Nullable String password);
 
   /**
    * Returns an adapter that sends one message per job. The message's {@code Message-ID} starts with
@@ -149,57 +104,7 @@ public final class MailServer {
    * @param composer fills in the message
    * @return the adapter; it does not accept a {@code PROVIDER_KEYED} contract
    */
-  public <P> ProviderAdapter<P, Void> message(Composer<P> composer) {
-    return new MailAdapter<>(this, requireNonNull(composer, "composer"));
-  }
-
-  Session session() {
-    return session;
-  }
-
-  Delivery newDelivery() {
-    return new Delivery(session, protocol);
-  }
-
-  void connect(Delivery delivery) throws MessagingException {
-    delivery.connect(host, port, username, password);
-  }
-
-  static FenceException invalid(String message) {
-    return new FenceException(Problem.INVALID_REQUEST, message);
-  }
-
-  private static @Nullable String emptyToNull(@Nullable String value) {
-    return value == null || value.isEmpty() ? null : value;
-  }
-
-  private static Session copy(Session original, String prefix) {
-    Properties source = original.getProperties();
-    Properties properties = new Properties();
-    source.stringPropertyNames().forEach(name -> properties.put(name, source.getProperty(name)));
-    properties.putAll(source); // adds objects, such as a socket factory
-    properties.putIfAbsent(prefix + "connectiontimeout", "10000");
-    properties.putIfAbsent(prefix + "timeout", "120000");
-    properties.putIfAbsent(prefix + "writetimeout", "120000");
-    // The outcome must be one reply to one final dot.
-    properties.put(prefix + "sendpartial", "false");
-    properties.put(prefix + "reportsuccess", "false");
-    properties.put(prefix + "chunksize", "-1");
-    properties.put(prefix + "quitwait", "false");
-    return Session.getInstance(
-        properties,
-        new Authenticator() {
-          @Override
-          protected PasswordAuthentication getPasswordAuthentication() {
-            return original.requestPasswordAuthentication(
-                getRequestingSite(),
-                getRequestingPort(),
-                getRequestingProtocol(),
-                getRequestingPrompt(),
-                getDefaultUserName());
-          }
-        });
-  }
+  <P> ProviderAdapter<P, Void> message(Composer<P> composer);
 
   /**
    * Writes a job's message.
@@ -207,7 +112,7 @@ public final class MailServer {
    * @param <P> the payload type
    */
   @FunctionalInterface
-  public interface Composer<P> {
+  interface Composer<P> {
 
     /**
      * Sets the sender, recipients, subject and content. Runs before the handoff of every attempt,

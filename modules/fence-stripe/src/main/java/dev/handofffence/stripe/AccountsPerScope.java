@@ -5,7 +5,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link StripeAdapters#perScope}. */
-final class AccountsPerScope extends StripeAdapters {
+final class AccountsPerScope extends DefaultStripeAdapters {
 
   private final Function<String, @Nullable StripeAccount> accounts;
 
@@ -14,7 +14,7 @@ final class AccountsPerScope extends StripeAdapters {
   }
 
   @Override
-  Optional<StripeAccount> find(String scope) {
-    return Optional.ofNullable(accounts.apply(scope));
+  Optional<DefaultStripeAccount> find(String scope) {
+    return Optional.ofNullable((DefaultStripeAccount) accounts.apply(scope));
   }
 }

@@ -36,7 +36,7 @@ sealed interface ChangeRequest extends Request {
 
   private static void requireId(String paymentIntent) {
     if (!requireNonNull(paymentIntent, "paymentIntent").matches("pi_\\w+")) {
-      throw StripeAccount.invalid("the ID of a PaymentIntent must start with pi_");
+      throw DefaultStripeAccount.invalid("the ID of a PaymentIntent must start with pi_");
     }
   }
 
@@ -45,7 +45,8 @@ sealed interface ChangeRequest extends Request {
     public Capture {
       requireId(paymentIntent);
       if (Boolean.FALSE.equals(params.getFinalCapture())) {
-        throw StripeAccount.invalid("a capture must be final; multicapture is not supported");
+        throw DefaultStripeAccount.invalid(
+            "a capture must be final; multicapture is not supported");
       }
     }
 

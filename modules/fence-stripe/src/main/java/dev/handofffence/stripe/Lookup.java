@@ -26,7 +26,7 @@ final class Lookup {
   private boolean hasOpenOperation;
 
   Lookup(
-      StripeAccount account,
+      DefaultStripeAccount account,
       Kind kind,
       Request request,
       Work<?, ?> work,

@@ -20,12 +20,12 @@ record PaymentRequest(PaymentIntentCreateParams params) implements Request {
     if (kind == Kind.HOLD) {
       params.setCaptureMethod(manual);
     } else if (params.build().getCaptureMethod() == manual) {
-      throw StripeAccount.invalid(
+      throw DefaultStripeAccount.invalid(
           "a payment cannot have manual capture; use hold(..) and capture(..)");
     }
     // Nothing would show later that an on-session customer can try a declined payment again.
     if (Boolean.FALSE.equals(params.build().getOffSession())) {
-      throw StripeAccount.invalid(
+      throw DefaultStripeAccount.invalid(
           "a job cannot make an on-session payment; leave off_session unset");
     } else if (params.build().getOffSession() == null) {
       params.setOffSession(true);

@@ -21,7 +21,7 @@ final class SdkVersion {
   static void check(String version) {
     String major = version.split("\\.", 2)[0];
     if (!major.matches("\\d{1,4}") || Integer.parseInt(major) < OLDEST_MAJOR) {
-      throw StripeAccount.invalid(
+      throw DefaultStripeAccount.invalid(
           "fence-stripe needs stripe-java %d or newer, but the class path has %s; upgrade it"
               .formatted(OLDEST_MAJOR, version));
     }

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param requests builds the request from a payload and the job's metadata
  */
 record StripeAdapter<P>(
-    StripeAdapters accounts, Kind kind, BiFunction<P, Map<String, String>, Request> requests)
+    DefaultStripeAdapters accounts, Kind kind, BiFunction<P, Map<String, String>, Request> requests)
     implements ProviderAdapter<P, String>, WorkReconciler<P, String> {
 
   @Override
@@ -39,10 +39,10 @@ record StripeAdapter<P>(
     boolean fitsKeyLifetime =
         contract
             .idempotencyWindow()
-            .filter(window -> window.compareTo(StripeAccount.KEY_LIFETIME) <= 0)
+            .filter(window -> window.compareTo(DefaultStripeAccount.KEY_LIFETIME) <= 0)
             .isPresent();
     if (!fitsKeyLifetime) {
-      throw StripeAccount.invalid(
+      throw DefaultStripeAccount.invalid(
           ("contract %s must be PROVIDER_KEYED with an idempotencyWindow of at most 24 hours;"
                   + " create it with StripeAccount.contract(..)")
               .formatted(contract.name()));
@@ -54,10 +54,11 @@ record StripeAdapter<P>(
     return Optional.of(accountOf(scope).name());
   }
 
-  private StripeAccount accountOf(String scope) {
+  private DefaultStripeAccount accountOf(String scope) {
     return accounts
         .find(scope)
-        .orElseThrow(() -> StripeAccount.invalid("scope " + scope + " has no Stripe account"));
+        .orElseThrow(
+            () -> DefaultStripeAccount.invalid("scope " + scope + " has no Stripe account"));
   }
 
   @Override
@@ -66,7 +67,7 @@ record StripeAdapter<P>(
       WorkContext<P, String> work,
       Handoff<Void, String> handoff) {
     Request request = requests.apply(work.payload(), kind.metadataOf(contract, work));
-    StripeAccount account = accountOf(work.scope());
+    DefaultStripeAccount account = accountOf(work.scope());
     Transport transport = account.transport();
     try {
       account.verifyKey();
@@ -143,7 +144,7 @@ record StripeAdapter<P>(
 
   @Override
   public LookupDelay lookupDelay() {
-    return LookupDelay.atMost(StripeAccount.LOOKUP_DELAY);
+    return LookupDelay.atMost(DefaultStripeAccount.LOOKUP_DELAY);
   }
 
   @Override
@@ -154,7 +155,7 @@ record StripeAdapter<P>(
   @Override
   public Evidence<String> reconcile(Work<P, String> work, CancellationToken cancellation)
       throws StripeException {
-    StripeAccount account = accountOf(work.scope());
+    DefaultStripeAccount account = accountOf(work.scope());
     account.verifyKey();
     return new Lookup(account, kind, requests.apply(work.payload(), Map.of()), work, cancellation)
         .run();

@@ -7,7 +7,6 @@ import com.stripe.param.PaymentIntentCreateParams;
 import com.stripe.param.RefundCreateParams;
 import dev.handofffence.Provider;
 import dev.handofffence.ProviderAdapter;
-import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -23,9 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Take every parameter from the payload, because each attempt must send the same ones.
  */
-public abstract sealed class StripeAdapters permits StripeAccount, AccountsPerScope {
-
-  StripeAdapters() {}
+public sealed interface StripeAdapters permits StripeAccount, DefaultStripeAdapters {
 
   /**
    * Chooses the account by the job's scope. Each account needs a {@link StripeWebhook} of its own.
@@ -36,11 +33,9 @@ public abstract sealed class StripeAdapters permits StripeAccount, AccountsPerSc
    *     called for every job and event, and must not block.
    * @return the source of adapters
    */
-  public static StripeAdapters perScope(Function<String, @Nullable StripeAccount> accounts) {
+  static StripeAdapters perScope(Function<String, @Nullable StripeAccount> accounts) {
     return new AccountsPerScope(requireNonNull(accounts, "accounts"));
   }
-
-  abstract Optional<StripeAccount> find(String scope);
 
   /**
    * Returns an adapter that creates and confirms a PaymentIntent. It sets {@code confirm}, and
@@ -54,10 +49,7 @@ public abstract sealed class StripeAdapters permits StripeAccount, AccountsPerSc
    *     capture, use {@link #hold}.
    * @return the adapter
    */
-  public final <P> ProviderAdapter<P, String> payment(
-      Function<P, PaymentIntentCreateParams.Builder> params) {
-    return confirming(Kind.PAYMENT, requireNonNull(params, "params"));
-  }
+  <P> ProviderAdapter<P, String> payment(Function<P, PaymentIntentCreateParams.Builder> params);
 
   /**
    * Like {@link #payment}, with manual capture. The effect is that the bank has reserved the
@@ -67,18 +59,7 @@ public abstract sealed class StripeAdapters permits StripeAccount, AccountsPerSc
    * @param params as for {@link #payment}
    * @return the adapter
    */
-  public final <P> ProviderAdapter<P, String> hold(
-      Function<P, PaymentIntentCreateParams.Builder> params) {
-    return confirming(Kind.HOLD, requireNonNull(params, "params"));
-  }
-
-  private <P> ProviderAdapter<P, String> confirming(
-      Kind kind, Function<P, PaymentIntentCreateParams.Builder> params) {
-    return new StripeAdapter<>(
-        this,
-        kind,
-        (payload, metadata) -> PaymentRequest.of(kind, params.apply(payload), metadata));
-  }
+  <P> ProviderAdapter<P, String> hold(Function<P, PaymentIntentCreateParams.Builder> params);
 
   /**
    * Returns an adapter that captures the whole amount of a hold. The job fails if the hold has
@@ -88,9 +69,7 @@ public abstract sealed class StripeAdapters permits StripeAccount, AccountsPerSc
    * @param paymentIntent returns the ID of the PaymentIntent
    * @return the adapter
    */
-  public final <P> ProviderAdapter<P, String> capture(Function<P, String> paymentIntent) {
-    return capture(paymentIntent, payload -> PaymentIntentCaptureParams.builder());
-  }
+  <P> ProviderAdapter<P, String> capture(Function<P, String> paymentIntent);
 
   /**
    * Like {@link #capture(Function)}, with parameters such as a smaller amount.
@@ -100,18 +79,8 @@ public abstract sealed class StripeAdapters permits StripeAccount, AccountsPerSc
    * @param params returns a new builder; the capture must be final
    * @return the adapter
    */
-  public final <P> ProviderAdapter<P, String> capture(
-      Function<P, String> paymentIntent, Function<P, PaymentIntentCaptureParams.Builder> params) {
-    requireNonNull(paymentIntent, "paymentIntent");
-    requireNonNull(params, "params");
-    return new StripeAdapter<>(
-        this,
-        Kind.CAPTURE,
-        (payload, metadata) ->
-            new ChangeRequest.Capture(
-                paymentIntent.apply(payload),
-                params.apply(payload).putAllMetadata(metadata).build()));
-  }
+  <P> ProviderAdapter<P, String> capture(
+      Function<P, String> paymentIntent, Function<P, PaymentIntentCaptureParams.Builder> params);
 
   /**
    * Returns an adapter that cancels a PaymentIntent, to release a hold or to stop waiting for a
@@ -122,13 +91,7 @@ public abstract sealed class StripeAdapters permits StripeAccount, AccountsPerSc
    * @param paymentIntent returns the ID of the PaymentIntent
    * @return the adapter
    */
-  public final <P> ProviderAdapter<P, String> cancellation(Function<P, String> paymentIntent) {
-    requireNonNull(paymentIntent, "paymentIntent");
-    return new StripeAdapter<>(
-        this,
-        Kind.CANCELLATION,
-        (payload, metadata) -> new ChangeRequest.Cancellation(paymentIntent.apply(payload)));
-  }
+  <P> ProviderAdapter<P, String> cancellation(Function<P, String> paymentIntent);
 
   /**
    * Returns an adapter that creates a refund.
@@ -138,13 +101,5 @@ public abstract sealed class StripeAdapters permits StripeAccount, AccountsPerSc
    *     partial refund
    * @return the adapter
    */
-  public final <P> ProviderAdapter<P, String> refund(
-      Function<P, RefundCreateParams.Builder> params) {
-    requireNonNull(params, "params");
-    return new StripeAdapter<>(
-        this,
-        Kind.REFUND,
-        (payload, metadata) ->
-            new RefundRequest(params.apply(payload).putAllMetadata(metadata).build()));
-  }
+  <P> ProviderAdapter<P, String> refund(Function<P, RefundCreateParams.Builder> params);
 }

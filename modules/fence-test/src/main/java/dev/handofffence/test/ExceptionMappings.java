@@ -23,7 +23,7 @@ final class ExceptionMappings {
    * concrete type that can have subclasses causes a warning. The check is skipped if the test has
    * registered exceptions with {@code mayThrow}.
    */
-  static void check(ScenarioRun baseline, FakeProvider<?> provider) {
+  static void check(ScenarioRun baseline, DefaultFakeProvider<?> provider) {
     if (provider.ambiguousFailures().isEmpty()) {
       baseline.attempts().stream()
           .flatMap(attempt -> attempt.mappedTypes().stream())

@@ -29,7 +29,7 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
   private final StoreTime storeTime;
   private final ManualWorker worker;
   private final Supplier<WorkRequest<P, R>> requests;
-  private final FakeProvider<?> provider;
+  private final DefaultFakeProvider<?> provider;
   private final WorkContract<P, R> contract;
   private final boolean hasReconciler;
   private final Faults faults;
@@ -40,7 +40,7 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
       StoreTime storeTime,
       ManualWorker applicationWorker,
       Supplier<WorkRequest<P, R>> requests,
-      FakeProvider<?> provider) {
+      DefaultFakeProvider<?> provider) {
     this.queue = queue;
     this.storeTime = storeTime;
     this.requests = requests;

@@ -1,15 +1,9 @@
 package dev.handofffence.test;
 
 import java.time.Duration;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Deque;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -31,59 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <R> the response type, or {@code Void} for none
  */
-public final class FakeProvider<R extends @Nullable Object> {
-
-  /** The key that is recorded for calls without an idempotency key. */
-  static final UUID NO_KEY = new UUID(0, 0);
-
-  private final Supplier<? extends R> response;
-  private final boolean isKeyed;
-  private final List<UUID> calls = new ArrayList<>();
-  private final List<UUID> effects = new ArrayList<>();
-  private final Map<UUID, StoredRequest<R>> responses = new HashMap<>();
-  private final Deque<Behavior> planned = new ArrayDeque<>();
-  private final List<Supplier<? extends Exception>> ambiguousFailures = new ArrayList<>();
-  private volatile Function<UUID, Behavior> behaviors = key -> nextBehavior();
-  private Duration keyLifetime = Duration.ofHours(24);
-
-  /** The simulated time that has passed since this provider was created. */
-  private Duration now = Duration.ZERO;
-
-  /**
-   * What the provider remembers about the first request with a key. {@code response} returns the
-   * original response or throws the original error.
-   */
-  private record StoredRequest<R extends @Nullable Object>(
-      Duration receivedAt, Object parameters, Supplier<R> response, boolean applied) {}
-
-  /** The result of one call, which may be a replay of an earlier request with the same key. */
-  private record Reply<R extends @Nullable Object>(StoredRequest<R> stored, boolean causedEffect) {}
-
-  /** An error response that the provider stores under the key. */
-  private record StoredError(Exception error, boolean applied) implements Behavior {}
-
-  /** Hooks that run before and after a call's effect. */
-  interface Behavior {
-
-    /** Runs before the effect. If this method throws, the effect does not happen. */
-    default void before() throws Exception {}
-
-    /**
-     * Runs after the effect. If this method throws, the provider's caller gets the exception
-     * instead of the response.
-     *
-     * @param causedEffect false if the call was deduplicated or rejected
-     */
-    default void after(boolean causedEffect) throws Exception {}
-
-    /** Runs when a call fails because it repeats a key with different parameters. */
-    default void mismatch() {}
-  }
-
-  private FakeProvider(Supplier<? extends R> response, boolean isKeyed) {
-    this.response = Objects.requireNonNull(response, "response");
-    this.isKeyed = isKeyed;
-  }
+public sealed interface FakeProvider<R extends @Nullable Object> permits DefaultFakeProvider {
 
   /**
    * Creates a provider that deduplicates by key. A repeated key returns the original response.
@@ -92,9 +34,8 @@ public final class FakeProvider<R extends @Nullable Object> {
    * @param response supplies the response for each new key
    * @return a new provider
    */
-  public static <R extends @Nullable Object> FakeProvider<R> returning(
-      Supplier<? extends R> response) {
-    return new FakeProvider<>(response, true);
+  static <R extends @Nullable Object> FakeProvider<R> returning(Supplier<? extends R> response) {
+    return new DefaultFakeProvider<>(response, true);
   }
 
   /**
@@ -104,9 +45,8 @@ public final class FakeProvider<R extends @Nullable Object> {
    * @param response supplies the response for each call
    * @return a new provider
    */
-  public static <R extends @Nullable Object> FakeProvider<R> unkeyed(
-      Supplier<? extends R> response) {
-    return new FakeProvider<>(response, false);
+  static <R extends @Nullable Object> FakeProvider<R> unkeyed(Supplier<? extends R> response) {
+    return new DefaultFakeProvider<>(response, false);
   }
 
   /**
@@ -116,9 +56,7 @@ public final class FakeProvider<R extends @Nullable Object> {
    * @param key the idempotency key that {@code Handoff.thenSend} passes to its lambda
    * @return the response
    */
-  public R call(UUID key) {
-    return callWith(key, List.of());
-  }
+  R call(UUID key);
 
   /**
    * Simulates a request whose parameters must be the same whenever its key is repeated.
@@ -128,20 +66,7 @@ public final class FakeProvider<R extends @Nullable Object> {
    * @return the response
    * @throws IllegalArgumentException if the provider remembers the key with other parameters
    */
-  public R callWith(UUID key, Object parameters) {
-    Objects.requireNonNull(key, "key");
-    Objects.requireNonNull(parameters, "parameters");
-    StoreTime.ofCurrentThread().ifPresent(time -> time.attach(this));
-    Behavior behavior = behaviors.apply(key);
-    try {
-      behavior.before();
-      Reply<R> reply = receive(key, parameters, behavior);
-      behavior.after(reply.causedEffect);
-      return reply.stored.response.get();
-    } catch (Exception e) {
-      throw SneakyThrow.thrown(e);
-    }
-  }
+  R callWith(UUID key, Object parameters);
 
   /**
    * Simulates a request without an idempotency key, such as sending an email. It is never
@@ -149,45 +74,7 @@ public final class FakeProvider<R extends @Nullable Object> {
    *
    * @return the response
    */
-  public R call() {
-    return call(NO_KEY);
-  }
-
-  private synchronized Behavior nextBehavior() {
-    return planned.isEmpty() ? new Behavior() {} : planned.remove();
-  }
-
-  private synchronized Reply<R> receive(UUID key, Object parameters, Behavior behavior) {
-    calls.add(key);
-    StoredRequest<R> stored = isKeyed && !key.equals(NO_KEY) ? responses.get(key) : null;
-    if (stored == null || now.minus(stored.receivedAt).compareTo(keyLifetime) >= 0) {
-      stored = process(parameters, behavior);
-      responses.put(key, stored);
-      if (stored.applied) {
-        effects.add(key);
-      }
-      return new Reply<>(stored, stored.applied);
-    } else if (!Objects.deepEquals(parameters, stored.parameters)) {
-      behavior.mismatch();
-      throw new IllegalArgumentException(
-          "The idempotency key " + key + " was first used with different parameters");
-    }
-    return new Reply<>(stored, false);
-  }
-
-  private StoredRequest<R> process(Object parameters, Behavior behavior) {
-    if (behavior instanceof StoredError failure) {
-      return new StoredRequest<>(
-          now,
-          parameters,
-          () -> {
-            throw SneakyThrow.thrown(failure.error);
-          },
-          failure.applied);
-    }
-    R value = response.get();
-    return new StoredRequest<>(now, parameters, () -> value, true);
-  }
+  R call();
 
   /**
    * Sets how long the provider remembers a key after its first use. Default: 24 hours.
@@ -196,21 +83,7 @@ public final class FakeProvider<R extends @Nullable Object> {
    * @return this provider
    * @throws IllegalArgumentException if the lifetime is not positive
    */
-  public synchronized FakeProvider<R> keyLifetime(Duration lifetime) {
-    if (lifetime.isNegative() || lifetime.isZero()) {
-      throw new IllegalArgumentException("lifetime must be positive, but was " + lifetime);
-    }
-    keyLifetime = lifetime;
-    return this;
-  }
-
-  boolean isKeyed() {
-    return isKeyed;
-  }
-
-  synchronized Duration keyLifetime() {
-    return keyLifetime;
-  }
+  FakeProvider<R> keyLifetime(Duration lifetime);
 
   /**
    * Advances the provider's clock, so that keys can expire. {@link TestWorker#advance} does this
@@ -219,12 +92,7 @@ public final class FakeProvider<R extends @Nullable Object> {
    * @param time the amount of time to simulate
    * @throws IllegalArgumentException if the time is negative
    */
-  public synchronized void advance(Duration time) {
-    if (time.isNegative()) {
-      throw new IllegalArgumentException("time must not be negative, but was " + time);
-    }
-    now = now.plus(time);
-  }
+  void advance(Duration time);
 
   /**
    * Makes the next call fail without an effect, like a declined card. Later calls with the same key
@@ -233,9 +101,7 @@ public final class FakeProvider<R extends @Nullable Object> {
    *
    * @param error the checked or unchecked exception to throw
    */
-  public void reject(Exception error) {
-    plan(new StoredError(Objects.requireNonNull(error, "error"), false));
-  }
+  void reject(Exception error);
 
   /**
    * Makes the next call apply its effect and fail, like an HTTP 500 after a charge. As with {@link
@@ -244,59 +110,38 @@ public final class FakeProvider<R extends @Nullable Object> {
    *
    * @param error the checked or unchecked exception to throw
    */
-  public void failAfter(Exception error) {
-    plan(new StoredError(Objects.requireNonNull(error, "error"), true));
-  }
+  void failAfter(Exception error);
 
   /**
    * Returns the calls that reached the provider, including duplicates.
    *
    * @return an immutable list of keys, in call order
    */
-  public synchronized List<UUID> calls() {
-    return List.copyOf(calls);
-  }
+  List<UUID> calls();
 
   /**
    * Returns the calls that had an effect.
    *
    * @return an immutable list of keys, in call order
    */
-  public synchronized List<UUID> effects() {
-    return List.copyOf(effects);
-  }
+  List<UUID> effects();
 
   /**
    * Makes the next call fail before it reaches the provider.
    *
    * @param failure the checked or unchecked exception to throw
    */
-  public void failBefore(Exception failure) {
-    plan(
-        new Behavior() {
-          @Override
-          public void before() throws Exception {
-            throw failure;
-          }
-        });
-  }
+  void failBefore(Exception failure);
 
   /** Makes the next call apply its effect and then throw {@link IllegalStateException}. */
-  public void dropResponse() {
-    dropResponse(new IllegalStateException("connection reset"));
-  }
+  void dropResponse();
 
   /**
    * Makes the next call apply its effect and then fail.
    *
    * @param failure the checked or unchecked exception to throw
    */
-  public void dropResponse(Exception failure) {
-    duringNextCall(
-        () -> {
-          throw SneakyThrow.thrown(failure);
-        });
-  }
+  void dropResponse(Exception failure);
 
   /**
    * Simulates a slow response by running an action during the next call, after the effect and
@@ -305,20 +150,7 @@ public final class FakeProvider<R extends @Nullable Object> {
    * @param action runs on the calling thread, for example to {@linkplain TestWorker#advance advance
    *     time}
    */
-  public void duringNextCall(Runnable action) {
-    Objects.requireNonNull(action, "action");
-    plan(
-        new Behavior() {
-          @Override
-          public void after(boolean causedEffect) {
-            action.run();
-          }
-        });
-  }
-
-  private synchronized void plan(Behavior next) {
-    planned.add(next);
-  }
+  void duringNextCall(Runnable action);
 
   /**
    * Registers an exception, such as a timeout, that the real provider's client can throw and that
@@ -329,23 +161,5 @@ public final class FakeProvider<R extends @Nullable Object> {
    * @param failure creates the exception
    * @return this provider
    */
-  public synchronized FakeProvider<R> mayThrow(Supplier<? extends Exception> failure) {
-    ambiguousFailures.add(Objects.requireNonNull(failure, "failure"));
-    return this;
-  }
-
-  synchronized List<Supplier<? extends Exception>> ambiguousFailures() {
-    return List.copyOf(ambiguousFailures);
-  }
-
-  /** Overrides the behavior of all calls while an action runs. */
-  void withBehavior(Function<UUID, Behavior> override, Runnable action) {
-    Function<UUID, Behavior> previous = behaviors;
-    behaviors = override;
-    try {
-      action.run();
-    } finally {
-      behaviors = previous;
-    }
-  }
+  FakeProvider<R> mayThrow(Supplier<? extends Exception> failure);
 }

@@ -170,7 +170,8 @@ final class ManualWorker implements TestWorker {
   @Override
   public <P, R> void verifyFailureModes(
       Supplier<WorkRequest<P, R>> requests, FakeProvider<?> provider) {
-    new FailureModeVerifier<>(queue, storeTime, this, requests, provider).check();
+    new FailureModeVerifier<>(queue, storeTime, this, requests, (DefaultFakeProvider<?>) provider)
+        .check();
   }
 
   /** Returns the definition of a contract. */

@@ -1,7 +1,7 @@
 package dev.handofffence.test;
 
 import dev.handofffence.WorkContext;
-import dev.handofffence.test.FakeProvider.Behavior;
+import dev.handofffence.test.DefaultFakeProvider.Behavior;
 import dev.handofffence.test.RecordedAttempt.Call;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

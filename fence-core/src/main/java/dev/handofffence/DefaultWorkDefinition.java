@@ -1,0 +1,312 @@
+package dev.handofffence;
+
+import static dev.handofffence.internal.validation.Arguments.invalid;
+import static java.util.Objects.requireNonNull;
+
+import dev.handofffence.internal.validation.Arguments;
+import dev.handofffence.internal.validation.TimeoutMappings;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** The implementation of {@link WorkDefinition}. */
+final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
+
+  private final WorkContract<P, R> contract;
+  private final Body<P, R> body;
+  private final Options<P, R> options;
+
+  /** What an attempt runs. */
+  private sealed interface Body<P, R> {
+    WorkExecutor<P, R> executor();
+  }
+
+  /** An executor that runs its own handoff. */
+  private record Custom<P, R>(WorkExecutor<P, R> executor) implements Body<P, R> {}
+
+  /** A handoff that the definition configures, and the call that follows it. */
+  private record Managed<P, R>(
+      Function<WorkContext<P, R>, Handoff<Void, R>> handoff,
+      Function<Handoff<Void, R>, WorkExecutor<P, R>> call)
+      implements Body<P, R> {
+    @Override
+    public WorkExecutor<P, R> executor() {
+      return work -> call.apply(handoff.apply(work)).execute(work);
+    }
+  }
+
+  /** The optional settings and their defaults. Only {@link #with} modifies them, on a new copy. */
+  private static final class Options<P, R> {
+    @Nullable ProviderAdapter<P, R> adapter;
+    Function<String, Optional<String>> account = scope -> Optional.empty();
+    @Nullable WorkReconciler<P, R> reconciler;
+    LookupDelay lookupDelay = LookupDelay.unbounded();
+    @Nullable WorkCompletionHandler<P, R> callback;
+    @Nullable WorkBatchCompletionHandler<P, R> batchCallback;
+    final List<UnaryOperator<WorkExecutor<P, R>>> decorators = new ArrayList<>();
+
+    Options<P, R> copy() {
+      Options<P, R> copy = new Options<>();
+      copy.adapter = adapter;
+      copy.account = account;
+      copy.reconciler = reconciler;
+      copy.lookupDelay = lookupDelay;
+      copy.callback = callback;
+      copy.batchCallback = batchCallback;
+      copy.decorators.addAll(decorators);
+      return copy;
+    }
+  }
+
+  private DefaultWorkDefinition(
+      WorkContract<P, R> contract, Body<P, R> body, Options<P, R> options) {
+    this.contract = contract;
+    this.body = body;
+    this.options = options;
+  }
+
+  static <P, R> AuthorizationStep<P, R> of(WorkContract<P, R> contract) {
+    ((DefaultWorkContract<P, R>) requireNonNull(contract, "contract")).requireComplete();
+    return new DefaultAuthorizationStep<>(contract);
+  }
+
+  @Override
+  public WorkDefinition<P, R> ifDenied(WorkExit.NoEffect<R> exit) {
+    requireNonNull(exit, "exit");
+    return withHandoff("ifDenied", next -> next.ifDenied(exit));
+  }
+
+  @Override
+  public <X extends Exception> WorkDefinition<P, R> ifThrown(
+      Class<X> type, Function<? super X, ? extends WorkExit<R>> exit) {
+    Arguments.specificException(type);
+    requireNonNull(exit, "exit");
+    TimeoutMappings.check(type, exit);
+    return withHandoff("ifThrown", next -> next.ifThrown(type, exit));
+  }
+
+  @Override
+  public WorkDefinition<P, R> reference(Function<? super R, String> reference) {
+    requireNonNull(reference, "reference");
+    return withHandoff("reference", next -> next.reference(reference));
+  }
+
+  @Override
+  public WorkDefinition<P, R> reconcile(LookupDelay delay, WorkReconciler<P, R> reconciler) {
+    requireNonNull(delay, "delay");
+    requireNonNull(reconciler, "reconciler");
+    if (contract.providerSafety() == ProviderSafety.MANUAL_RESOLUTION) {
+      throw invalid(
+          "contract %s is MANUAL_RESOLUTION, so its reconciler would never run; declare RECONCILE_BEFORE_RETRY"
+              .formatted(contract.name()));
+    }
+    Duration minimum = adapter().flatMap(each -> each.lookupDelay().bound()).orElse(Duration.ZERO);
+    if (delay.bound().orElse(minimum).compareTo(minimum) < 0) {
+      throw invalid(
+          "the lookup delay of contract %s must be at least %s, which its adapter declares"
+              .formatted(contract.name(), Arguments.format(minimum)));
+    }
+    return with(
+        copy -> {
+          copy.reconciler = reconciler;
+          copy.lookupDelay = delay;
+        });
+  }
+
+  @Override
+  public WorkDefinition<P, R> onCompletion(WorkCompletionHandler<P, R> callback) {
+    requireNonNull(callback, "callback");
+    requireNoCallback();
+    return with(copy -> copy.callback = callback);
+  }
+
+  @Override
+  public WorkDefinition<P, R> onCompletionBatch(WorkBatchCompletionHandler<P, R> callback) {
+    requireNonNull(callback, "callback");
+    requireNoCallback();
+    return with(copy -> copy.batchCallback = callback);
+  }
+
+  private void requireNoCallback() {
+    if (hasCallback()) {
+      throw invalid(
+          "contract %s has two completion callbacks; combine them into one"
+              .formatted(contract.name()));
+    }
+  }
+
+  private boolean hasCallback() {
+    return options.callback != null || options.batchCallback != null;
+  }
+
+  @Override
+  public WorkDefinition<P, R> account(Function<String, Optional<String>> account) {
+    requireNonNull(account, "account");
+    if (options.adapter != null) {
+      throw invalid(
+          "contract %s takes its account from its adapter; remove account(..)"
+              .formatted(contract.name()));
+    }
+    return with(copy -> copy.account = account);
+  }
+
+  @Override
+  public WorkDefinition<P, R> wrap(UnaryOperator<WorkExecutor<P, R>> decorator) {
+    requireNonNull(decorator, "decorator");
+    return with(copy -> copy.decorators.add(decorator));
+  }
+
+  @Override
+  public WorkContract<P, R> contract() {
+    return contract;
+  }
+
+  @Override
+  public Optional<ProviderAdapter<P, R>> adapter() {
+    return Optional.ofNullable(options.adapter);
+  }
+
+  @Override
+  public WorkExecutor<P, R> executor() {
+    if (body instanceof Managed<P, R>
+        && options.reconciler == null
+        && contract.providerSafety() == ProviderSafety.RECONCILE_BEFORE_RETRY) {
+      throw invalid(
+          "contract %s is RECONCILE_BEFORE_RETRY, but its definition has no reconciler; add reconcile(..) or declare MANUAL_RESOLUTION"
+              .formatted(contract.name()));
+    }
+    WorkExecutor<P, R> executor = requireDeclared(body.executor());
+    for (UnaryOperator<WorkExecutor<P, R>> decorator : options.decorators) {
+      executor = requireDeclared(requireNonNull(decorator.apply(executor), "decorated executor"));
+    }
+    return executor;
+  }
+
+  /** An executor's other interfaces declare nothing, although its author may expect them to. */
+  private WorkExecutor<P, R> requireDeclared(WorkExecutor<P, R> executor) {
+    String missing;
+    if (executor instanceof WorkCompletionHandler<?, ?> && !hasCallback()) {
+      missing = "onCompletion";
+    } else if (executor instanceof WorkBatchCompletionHandler<?, ?> && !hasCallback()) {
+      missing = "onCompletionBatch";
+    } else if (executor instanceof WorkReconciler<?, ?>
+        && options.reconciler == null
+        && contract.providerSafety() != ProviderSafety.MANUAL_RESOLUTION) {
+      missing = "reconcile";
+    } else {
+      return executor;
+    }
+    throw invalid(
+        "%s.%s would never run; add %s(..) to the definition of contract %s"
+            .formatted(executor.getClass().getName(), missing, missing, contract.name()));
+  }
+
+  @Override
+  public Optional<String> accountOf(String scope) {
+    return options.account.apply(scope);
+  }
+
+  @Override
+  public Optional<WorkReconciler<P, R>> reconciler() {
+    return Optional.ofNullable(options.reconciler);
+  }
+
+  @Override
+  public LookupDelay lookupDelay() {
+    return options.lookupDelay;
+  }
+
+  @Override
+  public Optional<WorkCompletionHandler<P, R>> completionHandler() {
+    return Optional.ofNullable(options.callback);
+  }
+
+  @Override
+  public Optional<WorkBatchCompletionHandler<P, R>> batchCompletionHandler() {
+    return Optional.ofNullable(options.batchCallback);
+  }
+
+  private WorkDefinition<P, R> with(Consumer<Options<P, R>> change) {
+    Options<P, R> changed = options.copy();
+    change.accept(changed);
+    return new DefaultWorkDefinition<>(contract, body, changed);
+  }
+
+  private WorkDefinition<P, R> withHandoff(String name, UnaryOperator<Handoff<Void, R>> setting) {
+    if (!(body instanceof Managed<P, R> managed)) {
+      throw invalid(
+          "the executor of contract %s runs its own handoff; call %s(..) on work.handOff(..) instead of on the definition"
+              .formatted(contract.name(), name));
+    }
+    return new DefaultWorkDefinition<>(
+        contract, new Managed<>(managed.handoff().andThen(setting), managed.call()), options);
+  }
+
+  static final class DefaultAuthorizationStep<P, R> implements AuthorizationStep<P, R> {
+
+    private final WorkContract<P, R> contract;
+
+    private DefaultAuthorizationStep(WorkContract<P, R> contract) {
+      this.contract = contract;
+    }
+
+    @Override
+    public CallStep<P, R> authorize(Authorization<P, R> authorization) {
+      return new DefaultCallStep<>(contract, requireNonNull(authorization, "authorization"));
+    }
+
+    @Override
+    public CallStep<P, R> alwaysAuthorized() {
+      return authorize((tx, work) -> true);
+    }
+
+    @Override
+    public WorkDefinition<P, R> execute(WorkExecutor<P, R> executor) {
+      return new DefaultWorkDefinition<>(
+          contract, new Custom<>(requireNonNull(executor, "executor")), new Options<>());
+    }
+  }
+
+  static final class DefaultCallStep<P, R> implements CallStep<P, R> {
+
+    private final WorkContract<P, R> contract;
+    private final Authorization<P, R> authorization;
+
+    private DefaultCallStep(WorkContract<P, R> contract, Authorization<P, R> authorization) {
+      this.contract = contract;
+      this.authorization = authorization;
+    }
+
+    @Override
+    public WorkDefinition<P, R> send(Call<P, R> call) {
+      requireNonNull(call, "call");
+      return define(handoff -> work -> handoff.thenSend(key -> call.call(work)));
+    }
+
+    @Override
+    public WorkDefinition<P, R> sendWith(ProviderAdapter<P, R> adapter) {
+      requireNonNull(adapter, "adapter").checkContract(contract);
+      return define(
+              handoff -> work -> adapter.execute(contract, work, new AdapterHandoff<>(handoff)))
+          .with(
+              copy -> {
+                copy.adapter = adapter;
+                copy.account = adapter::account;
+                copy.reconciler = adapter.reconciler().orElse(null);
+                copy.lookupDelay = requireNonNull(adapter.lookupDelay(), "lookupDelay");
+              });
+    }
+
+    private DefaultWorkDefinition<P, R> define(
+        Function<Handoff<Void, R>, WorkExecutor<P, R>> call) {
+      Body<P, R> body =
+          new Managed<>(work -> work.handOff(tx -> authorization.allows(tx, work)), call);
+      return new DefaultWorkDefinition<>(contract, body, new Options<>());
+    }
+  }
+}

@@ -1,0 +1,165 @@
+package dev.handofffence.jta;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import jakarta.persistence.EntityManager;
+import jakarta.transaction.HeuristicMixedException;
+import jakarta.transaction.HeuristicRollbackException;
+import jakarta.transaction.InvalidTransactionException;
+import jakarta.transaction.NotSupportedException;
+import jakarta.transaction.RollbackException;
+import jakarta.transaction.Status;
+import jakarta.transaction.SystemException;
+import jakarta.transaction.Transaction;
+import jakarta.transaction.TransactionManager;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.jooq.Configuration;
+import org.jooq.ConnectionProvider;
+import org.jooq.SQLDialect;
+import org.jooq.TransactionalCallable;
+import org.jooq.exception.DataAccessException;
+import org.jooq.impl.DataSourceConnectionProvider;
+import org.jooq.impl.DefaultConfiguration;
+import org.jooq.impl.DefaultConnectionProvider;
+import org.jspecify.annotations.Nullable;
+import org.postgresql.PGConnection;
+
+/** The implementation of {@link JtaTransactions}. */
+final class DefaultJtaTransactions implements JtaTransactions {
+
+  private final TransactionManager manager;
+  private final DataSource database;
+  private final List<EntityManager> persistenceContexts;
+
+  /** Whether the data source has been seen to join a transaction. */
+  private volatile boolean isEnlisting;
+
+  DefaultJtaTransactions(
+      TransactionManager manager, DataSource database, List<EntityManager> persistenceContexts) {
+    this.manager = Objects.requireNonNull(manager, "manager");
+    this.database = Objects.requireNonNull(database, "database");
+    this.persistenceContexts = persistenceContexts;
+  }
+
+  @Override
+  public JtaTransactions jpa(EntityManager entityManager) {
+    Objects.requireNonNull(entityManager, "entityManager");
+    return new DefaultJtaTransactions(
+        manager,
+        database,
+        Stream.concat(persistenceContexts.stream(), Stream.of(entityManager)).toList());
+  }
+
+  @Override
+  @SuppressWarnings("try") // the body does not use the resource
+  public <T> T inNewTransaction(TransactionalCallable<T> body) {
+    try (Suspension unused = new Suspension(manager, manager.suspend())) {
+      manager.begin();
+      T result = runOrRollBack(body);
+      manager.commit();
+      return result;
+    } catch (SystemException
+        | NotSupportedException
+        | InvalidTransactionException
+        | RollbackException
+        | HeuristicMixedException
+        | HeuristicRollbackException e) {
+      throw new DataAccessException("The JTA transaction failed", e);
+    }
+  }
+
+  /** Resumes the caller's transaction, if there was one, when it is closed. */
+  private record Suspension(TransactionManager manager, @Nullable Transaction suspended)
+      implements AutoCloseable {
+
+    @Override
+    public void close() throws InvalidTransactionException, SystemException {
+      if (suspended != null) {
+        manager.resume(suspended);
+      }
+    }
+  }
+
+  private <T> T runOrRollBack(TransactionalCallable<T> body) {
+    try (Connection connection = database.getConnection()) {
+      requireEnlisting();
+      return body.run(configuration(new DefaultConnectionProvider(connection)));
+    } catch (RuntimeException | Error e) {
+      rollBack(e);
+      throw e;
+    } catch (Throwable e) {
+      rollBack(e);
+      throw new DataAccessException("Rollback caused", e); // jOOQ wraps checked exceptions this way
+    }
+  }
+
+  private void rollBack(Throwable failure) {
+    try {
+      manager.rollback();
+    } catch (SystemException | RuntimeException e) {
+      failure.addSuppressed(e);
+    }
+  }
+
+  /**
+   * Checks once that the current transaction always gets the same database session. With a pool
+   * that ignores JTA, writes would be committed on their own or silently lost.
+   */
+  private void requireEnlisting() throws SQLException {
+    if (isEnlisting) {
+      return;
+    }
+    try (Connection first = database.getConnection();
+        Connection second = database.getConnection()) {
+      if (first.unwrap(PGConnection.class) != second.unwrap(PGConnection.class)) {
+        throw new FenceException(
+            Problem.TRANSACTION_REQUIRED,
+            "The DataSource does not enlist its connections in JTA transactions. Pass the"
+                + " container's DataSource, and enable its transaction integration.");
+      }
+    }
+    isEnlisting = true;
+  }
+
+  @Override
+  public void flush(Configuration transaction) {
+    for (EntityManager entities : persistenceContexts) {
+      entities.flush();
+    }
+  }
+
+  @Override
+  public Optional<Configuration> current() {
+    try {
+      int status = manager.getStatus();
+      if (status == Status.STATUS_NO_TRANSACTION || status == Status.STATUS_COMMITTED) {
+        return Optional.empty();
+      } else if (status == Status.STATUS_ACTIVE) {
+        requireEnlisting();
+      } else if (status != Status.STATUS_MARKED_ROLLBACK) {
+        // A timeout rolls back from another thread. The caller still relies on the transaction.
+        throw new FenceException(
+            Problem.TRANSACTION_REQUIRED,
+            ("The JTA transaction is completing or was rolled back, for example by a timeout"
+                    + " (status %d). End it, or use a new transaction.")
+                .formatted(status));
+      }
+      return Optional.of(configuration(new DataSourceConnectionProvider(database)));
+    } catch (SystemException | SQLException e) {
+      throw new DataAccessException("Cannot join the JTA transaction", e);
+    }
+  }
+
+  private static Configuration configuration(ConnectionProvider connections) {
+    return new DefaultConfiguration()
+        .set(SQLDialect.POSTGRES)
+        .set(connections)
+        .set(new Savepoints());
+  }
+}

@@ -1,0 +1,76 @@
+package dev.handofffence.stripe;
+
+import static java.util.Objects.requireNonNull;
+
+import com.stripe.param.PaymentIntentCaptureParams;
+import com.stripe.param.PaymentIntentCreateParams;
+import com.stripe.param.RefundCreateParams;
+import dev.handofffence.ProviderAdapter;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** The implementation of {@link StripeAdapters}. */
+abstract sealed class DefaultStripeAdapters implements StripeAdapters
+    permits DefaultStripeAccount, AccountsPerScope {
+
+  abstract Optional<DefaultStripeAccount> find(String scope);
+
+  @Override
+  public final <P> ProviderAdapter<P, String> payment(
+      Function<P, PaymentIntentCreateParams.Builder> params) {
+    return confirming(Kind.PAYMENT, requireNonNull(params, "params"));
+  }
+
+  @Override
+  public final <P> ProviderAdapter<P, String> hold(
+      Function<P, PaymentIntentCreateParams.Builder> params) {
+    return confirming(Kind.HOLD, requireNonNull(params, "params"));
+  }
+
+  private <P> ProviderAdapter<P, String> confirming(
+      Kind kind, Function<P, PaymentIntentCreateParams.Builder> params) {
+    return new StripeAdapter<>(
+        this,
+        kind,
+        (payload, metadata) -> PaymentRequest.of(kind, params.apply(payload), metadata));
+  }
+
+  @Override
+  public final <P> ProviderAdapter<P, String> capture(Function<P, String> paymentIntent) {
+    return capture(paymentIntent, payload -> PaymentIntentCaptureParams.builder());
+  }
+
+  @Override
+  public final <P> ProviderAdapter<P, String> capture(
+      Function<P, String> paymentIntent, Function<P, PaymentIntentCaptureParams.Builder> params) {
+    requireNonNull(paymentIntent, "paymentIntent");
+    requireNonNull(params, "params");
+    return new StripeAdapter<>(
+        this,
+        Kind.CAPTURE,
+        (payload, metadata) ->
+            new ChangeRequest.Capture(
+                paymentIntent.apply(payload),
+                params.apply(payload).putAllMetadata(metadata).build()));
+  }
+
+  @Override
+  public final <P> ProviderAdapter<P, String> cancellation(Function<P, String> paymentIntent) {
+    requireNonNull(paymentIntent, "paymentIntent");
+    return new StripeAdapter<>(
+        this,
+        Kind.CANCELLATION,
+        (payload, metadata) -> new ChangeRequest.Cancellation(paymentIntent.apply(payload)));
+  }
+
+  @Override
+  public final <P> ProviderAdapter<P, String> refund(
+      Function<P, RefundCreateParams.Builder> params) {
+    requireNonNull(params, "params");
+    return new StripeAdapter<>(
+        this,
+        Kind.REFUND,
+        (payload, metadata) ->
+            new RefundRequest(params.apply(payload).putAllMetadata(metadata).build()));
+  }
+}

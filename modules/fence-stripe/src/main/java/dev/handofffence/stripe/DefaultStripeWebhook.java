@@ -1,0 +1,227 @@
+package dev.handofffence.stripe;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.gson.JsonParser;
+import com.stripe.StripeClient;
+import com.stripe.exception.StripeException;
+import dev.handofffence.Evidence;
+import dev.handofffence.OutcomeStatus;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkQueue;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** The implementation of {@link StripeWebhook}. */
+final class DefaultStripeWebhook implements StripeWebhook {
+
+  private static final System.Logger LOG = System.getLogger(StripeWebhook.class.getName());
+  private static final long LOG_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
+
+  private static final Response INVALID = new Views.Response(400, "INVALID_SIGNATURE");
+  private static final Response TOO_LARGE = new Views.Response(413, "TOO_LARGE");
+  private static final Response BUSY = new Views.Response(503, "BUSY");
+  private static final Response IGNORED = new Views.Response(200, "IGNORED");
+  private static final Response CUSTOMER_ACTION = new Views.Response(200, "CUSTOMER_ACTION");
+
+  /** The statuses of a dispute in which the money has been taken back. */
+  private static final Set<String> WITHDRAWN = Set.of("needs_response", "under_review", "lost");
+
+  private record JobType(WorkContract<?, String> contract, StripeAdapter<?> adapter) {}
+
+  /** The job that an operation's metadata names. */
+  private record Job(Kind kind, WorkContract<?, String> contract, String scope, UUID providerKey) {}
+
+  private final WorkQueue queue;
+  private final DefaultStripeAccount account;
+  private final String secret;
+  private final List<JobType> types;
+  private final Consumer<? super CustomerAction> listener;
+
+  private long unloggedRefusals;
+  private long nextLogAt = System.nanoTime();
+
+  private DefaultStripeWebhook(
+      WorkQueue queue,
+      DefaultStripeAccount account,
+      String secret,
+      List<JobType> types,
+      Consumer<? super CustomerAction> listener) {
+    this.queue = requireNonNull(queue, "queue");
+    this.account = requireNonNull(account, "account");
+    this.secret = secret;
+    this.types = types;
+    this.listener = requireNonNull(listener, "listener");
+  }
+
+  static StripeWebhook of(
+      WorkQueue queue,
+      DefaultStripeAccount account,
+      String secret,
+      List<? extends WorkDefinition<?, ?>> definitions) {
+    String random = requireNonNull(secret, "secret").replaceFirst("^whsec_", "");
+    if (!secret.matches("whsec_[\\w+/=-]{32,}") || random.chars().distinct().count() < 8) {
+      throw DefaultStripeAccount.invalid(
+          "secret must be the signing secret that Stripe has issued for the endpoint, which is"
+              + " whsec_ and at least 32 random characters; anyone who can guess it can report a payment");
+    }
+    List<JobType> types = definitions.stream().flatMap(each -> typeOf(each).stream()).toList();
+    if (types.isEmpty()) {
+      throw DefaultStripeAccount.invalid("definitions must include one that has a Stripe adapter");
+    }
+    return new DefaultStripeWebhook(queue, account, secret, types, action -> {});
+  }
+
+  /** A wrapper of an adapter passes on its reconciler, which is the adapter itself. */
+  @SuppressWarnings("unchecked") // the result of a Stripe adapter is a string
+  private static Optional<JobType> typeOf(WorkDefinition<?, ?> definition) {
+    return definition.adapter().flatMap(each -> each.reconciler()).orElse(null)
+            instanceof StripeAdapter<?> adapter
+        ? Optional.of(new JobType((WorkContract<?, String>) definition.contract(), adapter))
+        : Optional.empty();
+  }
+
+  @Override
+  public StripeWebhook onCustomerAction(Consumer<? super CustomerAction> listener) {
+    return new DefaultStripeWebhook(queue, account, secret, types, listener);
+  }
+
+  @Override
+  public Response receive(InputStream body, @Nullable String signature) throws IOException {
+    Optional<Signature> parsed = Signature.parse(signature);
+    if (parsed.isEmpty()) {
+      return refuse(INVALID);
+    }
+    try (Delivery delivery = new Delivery()) {
+      return switch (delivery.read(body)) {
+        case TOO_LARGE -> refuse(TOO_LARGE);
+        case NO_MEMORY -> refuse(BUSY);
+        case COMPLETE ->
+            delivery.isSigned(parsed.get(), secret)
+                ? handle(new Json(JsonParser.parseString(delivery.text())))
+                : refuse(INVALID);
+      };
+    } catch (StripeException e) {
+      throw new IOException("Stripe could not be asked about the payment of an event", e);
+    }
+  }
+
+  private Response refuse(Response response) {
+    long count = countRefusal();
+    if (count > 0) {
+      LOG.log(
+          System.Logger.Level.WARNING,
+          "Refused {0} webhook request(s) for {1} since the last such message; the latest with {2}",
+          count,
+          account.name(),
+          response.body());
+    }
+    return response;
+  }
+
+  /** Returns the number of refusals to log now, or 0. */
+  private synchronized long countRefusal() {
+    long count = ++unloggedRefusals;
+    if (System.nanoTime() - nextLogAt < 0) {
+      return 0;
+    }
+    nextLogAt = System.nanoTime() + LOG_INTERVAL_NANOS;
+    unloggedRefusals = 0;
+    return count;
+  }
+
+  private Response handle(Json event) throws StripeException {
+    // A connected account chooses its own metadata, so its events prove nothing about a job.
+    if (event.at("account").isPresent()
+        || !event.text("livemode").equals(Optional.of(Boolean.toString(account.isLive())))) {
+      return IGNORED;
+    }
+    Json object = event.at("data").at("object");
+    String type = object.text("object").orElse("");
+    if (type.equals("dispute")) {
+      return handleDispute(object);
+    }
+    Operation operation = object.toOperation();
+    Response response = IGNORED;
+    for (Job job : jobsOf(type, operation)) {
+      boolean isAnswer =
+          event
+              .at("request")
+              .text("idempotency_key")
+              .equals(Optional.of(job.providerKey.toString()));
+      Charges<StripeException> charges = isAnswer ? List::of : chargesOf(operation.id());
+      Evidence<String> evidence = operation.evidence(job.kind, charges);
+      if (!evidence.isUnknown()) {
+        response = report(job, operation, evidence);
+      } else if (job.kind != Kind.REFUND && operation.awaitsCustomer(charges)) {
+        listener.accept(
+            new Views.CustomerAction(
+                job.scope, job.contract.name(), operation.id(), operation.metadata()));
+        response = CUSTOMER_ACTION;
+      }
+    }
+    return response;
+  }
+
+  /** A dispute has none of the payment's metadata, and the PaymentIntent stays succeeded. */
+  private Response handleDispute(Json dispute) throws StripeException {
+    Optional<String> id = dispute.text("payment_intent");
+    if (id.isEmpty() || !WITHDRAWN.contains(dispute.text("status").orElse(""))) {
+      return IGNORED;
+    }
+    StripeClient stripe = account.transport().client();
+    Operation payment =
+        Operation.of(stripe.v1().paymentIntents().retrieve(id.get(), account.options().build()));
+    Response response = IGNORED;
+    for (Job job : jobsOf(Kind.PAYMENT.object, payment)) {
+      if (chargesOf(payment.id()).isBankDebit()) {
+        response =
+            report(job, payment, Evidence.rejected(dispute.text("reason").orElse("returned")));
+      }
+    }
+    return response;
+  }
+
+  private Charges<StripeException> chargesOf(String paymentIntent) {
+    return Charges.of(account.transport().client(), paymentIntent, account.options().build());
+  }
+
+  /** A captured PaymentIntent has two jobs. */
+  private List<Job> jobsOf(String object, Operation operation) {
+    List<Job> jobs = new ArrayList<>();
+    for (JobType type : types) {
+      Kind kind = type.adapter.kind();
+      String key = operation.metadata().getOrDefault(kind.providerKey, "");
+      String scope = operation.metadata().getOrDefault(kind.scope, "");
+      if (kind.object.equals(object)
+          && type.contract.name().equals(operation.metadata().get(kind.contract))
+          && key.matches("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}")
+          && scope.matches("[A-Za-z0-9._:-]{1,200}")
+          && type.adapter
+              .accounts()
+              .find(scope)
+              .map(DefaultStripeAccount::name)
+              .equals(Optional.of(account.name()))) {
+        jobs.add(new Job(kind, type.contract, scope, UUID.fromString(key)));
+      }
+    }
+    return jobs;
+  }
+
+  private Response report(Job job, Operation operation, Evidence<String> evidence) {
+    OutcomeStatus status =
+        queue
+            .scope(job.scope)
+            .reportOutcome(job.contract, job.providerKey, operation.id(), evidence);
+    return new Views.Response(200, status.name());
+  }
+}

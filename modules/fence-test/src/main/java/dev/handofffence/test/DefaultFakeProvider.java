@@ -1,0 +1,238 @@
+package dev.handofffence.test;
+
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The implementation of {@link FakeProvider}. */
+final class DefaultFakeProvider<R extends @Nullable Object> implements FakeProvider<R> {
+
+  /** The key that is recorded for calls without an idempotency key. */
+  static final UUID NO_KEY = new UUID(0, 0);
+
+  private final Supplier<? extends R> response;
+  private final boolean isKeyed;
+  private final List<UUID> calls = new ArrayList<>();
+  private final List<UUID> effects = new ArrayList<>();
+  private final Map<UUID, StoredRequest<R>> responses = new HashMap<>();
+  private final Deque<Behavior> planned = new ArrayDeque<>();
+  private final List<Supplier<? extends Exception>> ambiguousFailures = new ArrayList<>();
+  private volatile Function<UUID, Behavior> behaviors = key -> nextBehavior();
+  private Duration keyLifetime = Duration.ofHours(24);
+
+  /** The simulated time that has passed since this provider was created. */
+  private Duration now = Duration.ZERO;
+
+  /**
+   * What the provider remembers about the first request with a key. {@code response} returns the
+   * original response or throws the original error.
+   */
+  private record StoredRequest<R extends @Nullable Object>(
+      Duration receivedAt, Object parameters, Supplier<R> response, boolean applied) {}
+
+  /** The result of one call, which may be a replay of an earlier request with the same key. */
+  private record Reply<R extends @Nullable Object>(StoredRequest<R> stored, boolean causedEffect) {}
+
+  /** An error response that the provider stores under the key. */
+  private record StoredError(Exception error, boolean applied) implements Behavior {}
+
+  /** Hooks that run before and after a call's effect. */
+  interface Behavior {
+
+    /** Runs before the effect. If this method throws, the effect does not happen. */
+    default void before() throws Exception {}
+
+    /**
+     * Runs after the effect. If this method throws, the provider's caller gets the exception
+     * instead of the response.
+     *
+     * @param causedEffect false if the call was deduplicated or rejected
+     */
+    default void after(boolean causedEffect) throws Exception {}
+
+    /** Runs when a call fails because it repeats a key with different parameters. */
+    default void mismatch() {}
+  }
+
+  DefaultFakeProvider(Supplier<? extends R> response, boolean isKeyed) {
+    this.response = Objects.requireNonNull(response, "response");
+    this.isKeyed = isKeyed;
+  }
+
+  @Override
+  public R call(UUID key) {
+    return callWith(key, List.of());
+  }
+
+  @Override
+  public R callWith(UUID key, Object parameters) {
+    Objects.requireNonNull(key, "key");
+    Objects.requireNonNull(parameters, "parameters");
+    StoreTime.ofCurrentThread().ifPresent(time -> time.attach(this));
+    Behavior behavior = behaviors.apply(key);
+    try {
+      behavior.before();
+      Reply<R> reply = receive(key, parameters, behavior);
+      behavior.after(reply.causedEffect);
+      return reply.stored.response.get();
+    } catch (Exception e) {
+      throw SneakyThrow.thrown(e);
+    }
+  }
+
+  @Override
+  public R call() {
+    return call(NO_KEY);
+  }
+
+  private synchronized Behavior nextBehavior() {
+    return planned.isEmpty() ? new Behavior() {} : planned.remove();
+  }
+
+  private synchronized Reply<R> receive(UUID key, Object parameters, Behavior behavior) {
+    calls.add(key);
+    StoredRequest<R> stored = isKeyed && !key.equals(NO_KEY) ? responses.get(key) : null;
+    if (stored == null || now.minus(stored.receivedAt).compareTo(keyLifetime) >= 0) {
+      stored = process(parameters, behavior);
+      responses.put(key, stored);
+      if (stored.applied) {
+        effects.add(key);
+      }
+      return new Reply<>(stored, stored.applied);
+    } else if (!Objects.deepEquals(parameters, stored.parameters)) {
+      behavior.mismatch();
+      throw new IllegalArgumentException(
+          "The idempotency key " + key + " was first used with different parameters");
+    }
+    return new Reply<>(stored, false);
+  }
+
+  private StoredRequest<R> process(Object parameters, Behavior behavior) {
+    if (behavior instanceof StoredError failure) {
+      return new StoredRequest<>(
+          now,
+          parameters,
+          () -> {
+            throw SneakyThrow.thrown(failure.error);
+          },
+          failure.applied);
+    }
+    R value = response.get();
+    return new StoredRequest<>(now, parameters, () -> value, true);
+  }
+
+  @Override
+  public synchronized FakeProvider<R> keyLifetime(Duration lifetime) {
+    if (lifetime.isNegative() || lifetime.isZero()) {
+      throw new IllegalArgumentException("lifetime must be positive, but was " + lifetime);
+    }
+    keyLifetime = lifetime;
+    return this;
+  }
+
+  boolean isKeyed() {
+    return isKeyed;
+  }
+
+  synchronized Duration keyLifetime() {
+    return keyLifetime;
+  }
+
+  @Override
+  public synchronized void advance(Duration time) {
+    if (time.isNegative()) {
+      throw new IllegalArgumentException("time must not be negative, but was " + time);
+    }
+    now = now.plus(time);
+  }
+
+  @Override
+  public void reject(Exception error) {
+    plan(new StoredError(Objects.requireNonNull(error, "error"), false));
+  }
+
+  @Override
+  public void failAfter(Exception error) {
+    plan(new StoredError(Objects.requireNonNull(error, "error"), true));
+  }
+
+  @Override
+  public synchronized List<UUID> calls() {
+    return List.copyOf(calls);
+  }
+
+  @Override
+  public synchronized List<UUID> effects() {
+    return List.copyOf(effects);
+  }
+
+  @Override
+  public void failBefore(Exception failure) {
+    plan(
+        new Behavior() {
+          @Override
+          public void before() throws Exception {
+            throw failure;
+          }
+        });
+  }
+
+  @Override
+  public void dropResponse() {
+    dropResponse(new IllegalStateException("connection reset"));
+  }
+
+  @Override
+  public void dropResponse(Exception failure) {
+    duringNextCall(
+        () -> {
+          throw SneakyThrow.thrown(failure);
+        });
+  }
+
+  @Override
+  public void duringNextCall(Runnable action) {
+    Objects.requireNonNull(action, "action");
+    plan(
+        new Behavior() {
+          @Override
+          public void after(boolean causedEffect) {
+            action.run();
+          }
+        });
+  }
+
+  private synchronized void plan(Behavior next) {
+    planned.add(next);
+  }
+
+  @Override
+  public synchronized FakeProvider<R> mayThrow(Supplier<? extends Exception> failure) {
+    ambiguousFailures.add(Objects.requireNonNull(failure, "failure"));
+    return this;
+  }
+
+  synchronized List<Supplier<? extends Exception>> ambiguousFailures() {
+    return List.copyOf(ambiguousFailures);
+  }
+
+  /** Overrides the behavior of all calls while an action runs. */
+  void withBehavior(Function<UUID, Behavior> override, Runnable action) {
+    Function<UUID, Behavior> previous = behaviors;
+    behaviors = override;
+    try {
+      action.run();
+    } finally {
+      behaviors = previous;
+    }
+  }
+}
