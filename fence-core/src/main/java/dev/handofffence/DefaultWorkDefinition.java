@@ -45,6 +45,7 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
     @Nullable ProviderAdapter<P, R> adapter;
     Function<String, Optional<String>> account = scope -> Optional.empty();
     @Nullable WorkReconciler<P, R> reconciler;
+    boolean hasOwnReconciler;
     LookupDelay lookupDelay = LookupDelay.unbounded();
     @Nullable WorkCompletionHandler<P, R> callback;
     @Nullable WorkBatchCompletionHandler<P, R> batchCallback;
@@ -55,6 +56,7 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
       copy.adapter = adapter;
       copy.account = account;
       copy.reconciler = reconciler;
+      copy.hasOwnReconciler = hasOwnReconciler;
       copy.lookupDelay = lookupDelay;
       copy.callback = callback;
       copy.batchCallback = batchCallback;
@@ -100,6 +102,10 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
   public WorkDefinition<P, R> reconcile(LookupDelay delay, WorkReconciler<P, R> reconciler) {
     requireNonNull(delay, "delay");
     requireNonNull(reconciler, "reconciler");
+    if (options.hasOwnReconciler) {
+      throw invalid(
+          "contract %s has two reconcilers; combine them into one".formatted(contract.name()));
+    }
     if (contract.providerSafety() == ProviderSafety.MANUAL_RESOLUTION) {
       throw invalid(
           "contract %s is MANUAL_RESOLUTION, so its reconciler would never run; declare RECONCILE_BEFORE_RETRY"
@@ -114,6 +120,7 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
     return with(
         copy -> {
           copy.reconciler = reconciler;
+          copy.hasOwnReconciler = true;
           copy.lookupDelay = delay;
         });
   }

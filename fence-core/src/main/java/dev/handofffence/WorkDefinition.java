@@ -1,6 +1,5 @@
 package dev.handofffence;
 
-
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -93,10 +92,10 @@ public sealed interface WorkDefinition<P, R> permits DefaultWorkDefinition {
    * reconciler, if any.
    *
    * @param delay how long the provider can take to show an operation to this reconciler
-   * @param reconciler replaces an earlier reconciler
+   * @param reconciler replaces the adapter's reconciler
    * @return a copy with this setting
-   * @throws FenceException DUR100 if the contract is {@link ProviderSafety#MANUAL_RESOLUTION}, or
-   *     if the delay is shorter than the adapter's bound
+   * @throws FenceException DUR100 if this method was already called, if the contract is {@link
+   *     ProviderSafety#MANUAL_RESOLUTION}, or if the delay is shorter than the adapter's bound
    */
   WorkDefinition<P, R> reconcile(LookupDelay delay, WorkReconciler<P, R> reconciler);
 

@@ -132,6 +132,19 @@ class ChainsTest {
   }
 
   @Test
+  void definition_keepsItsReconciler() {
+    var definition =
+        WorkDefinition.of(CONTRACT)
+            .alwaysAuthorized()
+            .send(work -> WorkExit.succeeded("paid"))
+            .reconcile(LookupDelay.unbounded(), (work, token) -> Evidence.applied("paid"));
+
+    assertRefused(
+        "two reconcilers",
+        () -> definition.reconcile(LookupDelay.unbounded(), (work, token) -> Evidence.notFound()));
+  }
+
+  @Test
   void schedule_keepsItsFormerName() {
     assertRefused(
         "renamedFrom", () -> Schedule.every(DAY, REQUEST).renamedFrom("a").renamedFrom("b"));

@@ -45,7 +45,7 @@ final class DefaultStripeWebhook implements StripeWebhook {
   private final DefaultStripeAccount account;
   private final String secret;
   private final List<JobType> types;
-  private final Consumer<? super CustomerAction> listener;
+  private final Consumer<CustomerAction> listener;
 
   private long unloggedRefusals;
   private long nextLogAt = System.nanoTime();
@@ -55,7 +55,7 @@ final class DefaultStripeWebhook implements StripeWebhook {
       DefaultStripeAccount account,
       String secret,
       List<JobType> types,
-      Consumer<? super CustomerAction> listener) {
+      Consumer<CustomerAction> listener) {
     this.queue = requireNonNull(queue, "queue");
     this.account = requireNonNull(account, "account");
     this.secret = secret;
@@ -92,7 +92,8 @@ final class DefaultStripeWebhook implements StripeWebhook {
 
   @Override
   public StripeWebhook onCustomerAction(Consumer<? super CustomerAction> listener) {
-    return new DefaultStripeWebhook(queue, account, secret, types, listener);
+    requireNonNull(listener, "listener");
+    return new DefaultStripeWebhook(queue, account, secret, types, this.listener.andThen(listener));
   }
 
   @Override

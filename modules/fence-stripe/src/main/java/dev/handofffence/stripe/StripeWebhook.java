@@ -1,6 +1,5 @@
 package dev.handofffence.stripe;
 
-
 import dev.handofffence.Evidence;
 import dev.handofffence.FenceException;
 import dev.handofffence.OutcomeStatus;
@@ -52,7 +51,7 @@ public sealed interface StripeWebhook permits DefaultStripeWebhook {
   }
 
   /**
-   * Sets the listener for payments and holds that wait for the customer, usually to authenticate.
+   * Adds a listener for payments and holds that wait for the customer, usually to authenticate.
    * Default: none.
    *
    * @param listener called by {@link #receive}; if it throws, Stripe delivers the event again. It
