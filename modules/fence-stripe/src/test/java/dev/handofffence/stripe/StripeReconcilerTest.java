@@ -46,11 +46,12 @@ class StripeReconcilerTest extends StripeFixture {
     stripe.setSearchBehind(true);
     stripe.dropNextResponse();
     pay("pm_card_visa");
-    var payments = account.transport().client().v1().paymentIntents();
+    var internals = (DefaultStripeAccount) account;
+    var payments = internals.transport().client().v1().paymentIntents();
     for (int i = 0; i < Request.PAGE_SIZE; i++) {
       payments.create(
           params("pm_card_visa").setCustomer("cus_1").setConfirm(true).build(),
-          account.options().build());
+          internals.options().build());
     }
     queue.cancel(CHARGE, KEY);
     waitHours(1);
