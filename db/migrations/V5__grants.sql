@@ -57,6 +57,7 @@ FROM (VALUES
           ('runtime', 'handoff', 'SELECT', NULL),
           ('runtime', 'has_session', 'EXECUTE', NULL),
           ('runtime', 'expired_limit', 'EXECUTE', NULL),
+          ('runtime', 'stop_handoff', 'EXECUTE', NULL),
           ('runtime', 'integrity_problems', 'EXECUTE', NULL),
           ('runtime', 'jobs_of_outcome', 'EXECUTE', NULL),
           ('runtime', 'lock_ordering_keys', 'EXECUTE', NULL),

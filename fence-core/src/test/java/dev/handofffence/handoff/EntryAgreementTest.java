@@ -174,13 +174,13 @@ class EntryAgreementTest extends HandoffFixture {
             """
             CREATE TABLE pg_temp.note (text text);
             CREATE FUNCTION pg_temp.parse() RETURNS trigger LANGUAGE plpgsql
-              AS 'BEGIN PERFORM NEW.text::integer; RETURN NULL; END';
+              AS 'BEGIN PERFORM durable.stop_handoff(NEW.text); RETURN NULL; END';
             CREATE CONSTRAINT TRIGGER parse AFTER INSERT ON pg_temp.note INITIALLY DEFERRED
               FOR EACH ROW EXECUTE FUNCTION pg_temp.parse();
             INSERT INTO pg_temp.note VALUES ('LEASE_EXPIRED')
             """);
 
-    assertThat(error).isInstanceOf(DataAccessException.class).hasMessageContaining("22P02");
+    assertThat(error).isInstanceOf(DataAccessException.class).hasMessageContaining("ZH001");
   }
 
   @Tag("autosave")

@@ -74,9 +74,8 @@ class ExecuteListenerTest extends HandoffFixture {
 
   /**
    * The fence checks the lease again after the handoff callback. If that check fails, the fence's
-   * SQL deliberately divides by zero (SQLSTATE 22012), so that PostgreSQL skips the remaining
-   * statements of the round trip. The listener sees that error, but the caller still gets a
-   * refusal.
+   * SQL raises SQLSTATE ZH001, so that PostgreSQL skips the remaining statements of the round trip.
+   * The listener sees that error, but the caller still gets a refusal.
    */
   @Test
   void exceptionTranslator_doesNotChangeARefusalAfterTheCallback() throws Exception {
@@ -99,7 +98,7 @@ class ExecuteListenerTest extends HandoffFixture {
     caller.commit();
 
     assertThat(result).isEqualTo(OperationResult.failure(Problem.LEASE_EXPIRED));
-    assertThat(states).containsExactly("22012");
+    assertThat(states).containsExactly("ZH001");
     assertThat(application.isRecorded("late")).isFalse();
   }
 

@@ -15,11 +15,8 @@ final class FenceErrors {
 
   static final String NO_SUCH_SAVEPOINT = "3B001";
 
-  /**
-   * The SQLSTATE for division by zero, which {@link HandoffSessionSql#require} raises on purpose
-   * when a check fails.
-   */
-  static final String CHECK_FAILED = "22012";
+  /** The SQLSTATE that {@code durable.stop_handoff} raises when a check fails. */
+  static final String CHECK_FAILED = "ZH001";
 
   private FenceErrors() {}
 

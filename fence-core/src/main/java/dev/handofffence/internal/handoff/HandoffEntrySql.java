@@ -36,7 +36,7 @@ import org.jooq.impl.SQLDataType;
  */
 final class HandoffEntrySql {
 
-  private static final Condition IS_READ_COMMITTED_READ_WRITE =
+  static final Condition IS_READ_COMMITTED_READ_WRITE =
       setting("transaction_isolation")
           .eq(inline("read committed"))
           .and(HandoffSessionSql.CURRENT_READ_ONLY.eq(inline("off")));
@@ -50,7 +50,9 @@ final class HandoffEntrySql {
           select(HandoffSessionSql.COLUMNS)
               .select(
                   HandoffTimeoutsSql.ANY_UNBOUNDED,
-                  require(when(IS_READ_COMMITTED_READ_WRITE, StoreSql.EPOCH_LOCK).isNotNull())
+                  require(
+                          when(IS_READ_COMMITTED_READ_WRITE, StoreSql.EPOCH_LOCK).isNotNull(),
+                          "UNSUPPORTED_TRANSACTION_MODE")
                       .as("epoch_lock"))
               .select(
                   setLocally(StoreSql.SCOPES, JOB_SCOPES).as("work_scopes"),

@@ -7,6 +7,7 @@ import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.when;
 
+import dev.handofffence.generated.Routines;
 import dev.handofffence.internal.claim.Claim;
 import dev.handofffence.internal.sql.NamedSavepoint;
 import dev.handofffence.internal.sql.TransactionIdSql;
@@ -78,12 +79,17 @@ final class HandoffSessionSql {
   private HandoffSessionSql() {}
 
   /**
-   * Returns an assertion in SQL: an expression that divides by zero unless the condition is true.
-   * The error (SQLSTATE 22012) makes PostgreSQL skip the remaining statements that were sent in the
-   * same round trip.
+   * Returns an assertion in SQL: an expression that raises {@link FenceErrors#CHECK_FAILED} unless
+   * the condition is true. The error names the reason, and makes PostgreSQL skip the remaining
+   * statements that were sent in the same round trip.
    */
-  static Field<Integer> require(Condition condition) {
-    return inline(1).div(when(condition, inline(1)).otherwise(inline(0)));
+  static Field<Boolean> require(Condition condition, String reason) {
+    return when(condition, inline(true)).otherwise(Routines.stopHandoff(inline(reason)));
+  }
+
+  /** Like {@link #require}, for a check that yields the reason for its failure, or null. */
+  static Condition requireNull(Field<String> reason) {
+    return Routines.stopHandoff(reason).isNull();
   }
 
   /**
