@@ -74,8 +74,9 @@ public interface HandoffFence {
    * @throws IllegalStateException if another call on this fence is in progress
    * @throws FenceException DUR101 if the transaction is not an open, writable READ COMMITTED
    *     transaction, or DUR115 if its JDBC URL matches neither the queue's data source nor an
-   *     endpoint added with {@link WorkQueue.Builder#allowEndpoint}; the transaction is left
-   *     unchanged
+   *     endpoint added with {@link WorkQueue.Builder#allowEndpoint}. Also DUR400 to DUR403 if the
+   *     schema is unusable, DUR115 if the store is another one, or DUR108 if the epoch has changed.
+   *     The transaction is left unchanged.
    * @throws java.util.concurrent.CancellationException if the token is canceled before the fence
    *     has finished its checks
    * @throws HandoffViolationException if the callback swallowed an SQL error, or if it changed the
@@ -106,8 +107,9 @@ public interface HandoffFence {
    * @throws IllegalStateException if another call on this fence is in progress
    * @throws FenceException DUR101 if the transaction is not an open, writable READ COMMITTED
    *     transaction, or DUR115 if its JDBC URL matches neither the queue's data source nor an
-   *     endpoint added with {@link WorkQueue.Builder#allowEndpoint}; the transaction is left
-   *     unchanged
+   *     endpoint added with {@link WorkQueue.Builder#allowEndpoint}. Also DUR400 to DUR403 if the
+   *     schema is unusable, DUR115 if the store is another one, or DUR108 if the epoch has changed.
+   *     The transaction is left unchanged.
    * @throws java.util.concurrent.CancellationException if the token is canceled before the fence
    *     has finished its checks
    * @throws HandoffViolationException if the callback swallowed an SQL error, or if it changed the

@@ -301,7 +301,7 @@ class EntryAgreementTest extends HandoffFixture {
   }
 
   private void assertBothRefuse(Problem problem) throws Exception {
-    assertThat(callFenceExpectingNoCallback()).isEqualTo(OperationResult.failure(problem));
+    assertStoppedBy(problem);
     caller.connection().rollback();
     assertThat(sendExpectingNoCallback()).isEqualTo(refusal(problem));
   }

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.CancellationToken;
 import dev.handofffence.ConnectionHandoffCallback;
+import dev.handofffence.FenceException;
 import dev.handofffence.HandoffNotCommittedException;
 import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
+import dev.handofffence.Problem;
 import dev.handofffence.TransactionOutcome;
 import dev.handofffence.fixture.ApplicationSchema;
 import dev.handofffence.fixture.CallerSession;
@@ -16,6 +18,8 @@ import dev.handofffence.fixture.RowLocks;
 import dev.handofffence.fixture.RunningJob;
 import dev.handofffence.testing.WireProxy;
 import java.sql.SQLException;
+import java.util.Arrays;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -108,6 +112,26 @@ public abstract class HandoffFixture {
       assertThat(e.outcome()).isNotEqualTo(TransactionOutcome.COMMITTED);
       return e.outcome();
     }
+  }
+
+  /**
+   * Asserts that the fence stops before the callback. It throws a problem of the store, and returns
+   * any other.
+   */
+  void assertStoppedBy(Problem problem) throws Exception {
+    if (Arrays.stream(RefusalCause.values())
+        .anyMatch(
+            cause -> cause.problem() == problem && cause.stage() == RefusalCause.Stage.STORE)) {
+      assertThrown(problem, this::callFenceExpectingNoCallback);
+    } else {
+      assertThat(callFenceExpectingNoCallback()).isEqualTo(OperationResult.failure(problem));
+    }
+  }
+
+  static void assertThrown(Problem problem, ThrowingCallable call) {
+    assertThatThrownBy(call)
+        .isInstanceOfSatisfying(
+            FenceException.class, e -> assertThat(e.problem()).isEqualTo(problem));
   }
 
   /** Calls the fence and fails if the callback runs. */

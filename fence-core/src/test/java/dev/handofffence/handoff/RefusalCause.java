@@ -43,18 +43,23 @@ enum RefusalCause {
   DISPATCH_LEASE_GENERATION(
       Problem.CLAIM_LOST, Stage.DISPATCH, dispatch("lease_generation = lease_generation + 1")),
   DISPATCH_OWNER(Problem.CLAIM_LOST, Stage.DISPATCH, dispatch("lease_owner = gen_random_uuid()")),
+  CANCELLATION_REQUESTED(
+      Problem.CANCELLATION_REQUESTED,
+      Stage.DISPATCH,
+      dispatch("cancel_requested_at = clock_timestamp()")),
+  LEASE_EXPIRED(
+      Problem.LEASE_EXPIRED, Stage.DISPATCH, dispatch("lease_expires_at = clock_timestamp()")),
+  LEASE_MISSING(
+      Problem.LEASE_EXPIRED,
+      Stage.DISPATCH,
+      dispatch(
+          "lease_expires_at = NULL, deadline_at = coalesce(deadline_at, now() + interval '1 day')")),
+  DEADLINE_PASSED(
+      Problem.DEADLINE_PASSED, Stage.DISPATCH, dispatch("deadline_at = clock_timestamp()")),
   PERMIT_ABSENT(Problem.PERMIT_INVALID, Stage.PERMIT, (database, work) -> work.delete(Row.PERMIT)),
   PERMIT_NO_EFFECT(Problem.PERMIT_INVALID, Stage.PERMIT, permit("no_effect")),
   PERMIT_APPLIED(Problem.PERMIT_INVALID, Stage.PERMIT, permit("applied")),
-  PERMIT_UNRESOLVED(Problem.PERMIT_INVALID, Stage.PERMIT, permit("unresolved")),
-  CANCELLATION_REQUESTED(
-      Problem.CANCELLATION_REQUESTED,
-      Stage.EXPIRY,
-      dispatch("cancel_requested_at = clock_timestamp()")),
-  LEASE_EXPIRED(
-      Problem.LEASE_EXPIRED, Stage.EXPIRY, dispatch("lease_expires_at = clock_timestamp()")),
-  DEADLINE_PASSED(
-      Problem.DEADLINE_PASSED, Stage.EXPIRY, dispatch("deadline_at = clock_timestamp()"));
+  PERMIT_UNRESOLVED(Problem.PERMIT_INVALID, Stage.PERMIT, permit("unresolved"));
 
   /**
    * The step of the fence that detects the cause. The fence stops there and does not lock the rows
@@ -65,8 +70,7 @@ enum RefusalCause {
     SCOPE,
     WORK,
     DISPATCH,
-    PERMIT,
-    EXPIRY
+    PERMIT
   }
 
   private final Problem problem;

@@ -1,10 +1,9 @@
 package dev.handofffence.handoff;
 
-import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertAll;
 
 import dev.handofffence.CancellationToken;
-import dev.handofffence.HandoffResult;
-import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.DurableDatabase;
@@ -14,6 +13,7 @@ import java.util.EnumSet;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -39,7 +39,7 @@ class RefusalOrderTest extends HandoffFixture {
   void cause_isRefusedWithItsCode(RefusalCause cause) throws Exception {
     cause.apply(database, work);
 
-    assertThat(callFenceExpectingNoCallback()).isEqualTo(OperationResult.failure(cause.problem()));
+    assertStoppedBy(cause.problem());
     RefusalCause.repair(database);
     assertNothingLocked();
     assertSavepointsReleased();
@@ -49,7 +49,7 @@ class RefusalOrderTest extends HandoffFixture {
   @EnumSource
   @Tag("slow")
   void cause_takesPrecedenceOverLaterCauses(RefusalCause first) throws Exception {
-    EnumSet<RefusalCause> later = EnumSet.range(first, RefusalCause.DEADLINE_PASSED);
+    EnumSet<RefusalCause> later = EnumSet.range(first, RefusalCause.PERMIT_UNRESOLVED);
     later.remove(first);
     for (RefusalCause second : later) {
       assertFirstWins(first, second);
@@ -66,15 +66,19 @@ class RefusalOrderTest extends HandoffFixture {
               .formatted(row.table()));
 
       try (CallerSession session = CallerSession.open(damaged)) {
-        OperationResult<HandoffResult> result =
-            job.run(
-                fence ->
-                    fence.execute(
-                        session.connection(), (tx, token) -> true, CancellationToken.none()));
-
-        assertThat(result).isEqualTo(OperationResult.failure(Problem.SCHEMA_INCONSISTENT));
+        assertThrown(
+            Problem.SCHEMA_INCONSISTENT,
+            () -> job.handOff(session.connection(), (tx, token) -> true, CancellationToken.none()));
       }
     }
+  }
+
+  @Test
+  void wrongIsolationLevel_takesPrecedenceOverAMissingSchema() throws Exception {
+    RefusalCause.SCHEMA_MISSING.apply(database, work);
+    caller.execute("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE");
+
+    assertThatThrownBy(this::callFenceExpectingNoCallback).hasMessageContaining("DUR101");
   }
 
   private void assertFirstWins(RefusalCause first, RefusalCause later) throws Exception {
@@ -83,9 +87,7 @@ class RefusalOrderTest extends HandoffFixture {
     first.apply(database, jobWithBothCauses);
     work = jobWithBothCauses;
 
-    assertThat(callFenceExpectingNoCallback())
-        .as("%s and %s", first, later)
-        .isEqualTo(OperationResult.failure(first.problem()));
+    assertAll(first + " and " + later, () -> assertStoppedBy(first.problem()));
     caller.connection().rollback();
     RefusalCause.repair(database);
     finishJobs();
