@@ -53,7 +53,8 @@ import org.jooq.Configuration;
  * connection is aborted.
  *
  * <p><b>Threads.</b> A fence is valid only while its {@link WorkExecutor#execute} invocation is
- * running. Any thread may use it, but calls must not overlap.
+ * running. It works on that thread and in the tasks of {@link WorkContext#carryTo}, and refuses
+ * with DUR120 elsewhere. Calls must not overlap.
  *
  * @see "protocol sections 6 and 8"
  */

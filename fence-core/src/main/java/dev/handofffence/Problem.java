@@ -135,8 +135,8 @@ public enum Problem {
   NO_LIVE_INVOCATION(
       "DUR120",
       "The fence is not bound to a running invocation.",
-      "The fence was used outside the execute() call that it belongs to.",
-      "Use the fence only during that execute() call."),
+      "The fence was used outside the execute() call that it belongs to, or on another thread.",
+      "Use the fence only during that call. Start tasks on other threads with work.carryTo(..)."),
   /** DUR121: The claim has no valid permit. */
   PERMIT_INVALID(
       "DUR121",

@@ -35,8 +35,8 @@ public interface SendCheck {
   /**
    * Returns the check of the send that the current thread is performing. That is the case in the
    * function passed to {@link Handoff#thenSend}, and on the executor's thread after {@link
-   * HandoffFence#execute} has prepared a handoff. If your transport writes on another thread, pass
-   * the check to that thread.
+   * HandoffFence#execute} has prepared a handoff. If your transport writes on another thread, use
+   * {@link WorkContext#carryTo} or pass the check to that thread.
    *
    * @return the handoff's check, or a check that always passes if this thread is not sending
    */

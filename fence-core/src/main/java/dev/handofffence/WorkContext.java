@@ -1,6 +1,7 @@
 package dev.handofffence;
 
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.jooq.DSLContext;
 
@@ -48,6 +49,25 @@ public interface WorkContext<P, R> extends Work<P, R> {
 
   /** {@return the fence for handoffs in transactions that you manage yourself} */
   HandoffFence fence();
+
+  /**
+   * Carries this job to other threads. The fence, {@link #handOff} and the {@link SendCheck} work
+   * in the tasks of the returned executor as they do on the job's own thread. On any other thread,
+   * a handoff is refused with DUR120 (protocol section 6).
+   *
+   * <pre>{@code
+   * return CompletableFuture.supplyAsync(() -> charge(work), work.carryTo(pool)).join();
+   * }</pre>
+   *
+   * <p>Wait for the tasks before you return. A task cannot hand off after the attempt has ended,
+   * and its checked requests are refused after the send has returned. Neither a transaction nor
+   * {@link SendCheck#exempt} is carried.
+   *
+   * @param threads runs the tasks; its other tasks are not affected
+   * @return a thread-safe executor for this attempt only
+   * @throws FenceException DUR120 unless it is called on the job's thread or in a carried task
+   */
+  Executor carryTo(Executor threads);
 
   /**
    * The application's part of a handoff. It must access the database only through the given

@@ -2,13 +2,17 @@ package dev.handofffence.handoff;
 
 import static dev.handofffence.handoff.InactiveFence.assertInactive;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.CancellationToken;
 import dev.handofffence.HandoffFence;
 import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
+import dev.handofffence.Problem;
+import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.RunningJob;
+import java.io.IOException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
@@ -55,12 +59,12 @@ class InvocationLifecycleTest extends HandoffFixture {
   void fenceOfAnEndedInvocation_isInactiveInAnotherExecutor() throws Exception {
     work.finish();
 
-    assertInactiveInAnotherExecutor(work.fence());
+    assertInactiveInAnotherExecutor(work.context().fence());
   }
 
   @Test
   void fenceOfARunningInvocation_isInactiveInAnotherExecutor() throws Exception {
-    assertInactiveInAnotherExecutor(work.fence());
+    assertInactiveInAnotherExecutor(work.context().fence());
   }
 
   private void assertInactiveInAnotherExecutor(HandoffFence fence) throws Exception {
@@ -70,7 +74,7 @@ class InvocationLifecycleTest extends HandoffFixture {
   }
 
   @Test
-  void fence_worksOnAHelperThreadOfItsExecutor() throws Exception {
+  void fence_worksOnAThreadThatTheJobWasCarriedTo() throws Exception {
     ExecutorService helper = Executors.newSingleThreadExecutor();
     try {
       OperationResult<HandoffResult> result =
@@ -90,19 +94,52 @@ class InvocationLifecycleTest extends HandoffFixture {
     }
   }
 
-  /**
-   * The library cannot determine which executor started a helper thread, so it accepts a call from
-   * another executor's helper thread. The fence still checks the job for which it was created.
-   */
   @Test
-  void fenceUsedOnAHelperThreadOfAnotherInvocation_validatesOnlyItsOwnJob() throws Exception {
-    FutureTask<HandoffResult> call =
-        new FutureTask<>(
-            () -> Background.start(() -> callFence((tx, token) -> true)).result().orElseThrow());
+  void thread_losesTheJobWhenItsCarriedTaskEnds() {
+    assertThatThrownBy(
+            () ->
+                callFence(
+                    (tx, token) -> {
+                      throw new IOException();
+                    }))
+        .isInstanceOf(IOException.class);
 
-    RunningJob.create(database).finishAfter(call);
+    assertInactive(work.context().fence());
+  }
 
-    assertThat(call.get().handoffPrepared()).isTrue();
-    assertAllLocked();
+  @Test
+  void otherThread_cannotCarryTheJobToItself() {
+    assertThrown(Problem.NO_LIVE_INVOCATION, () -> work.context().carryTo(Runnable::run));
+  }
+
+  @Test
+  void otherThread_isRefusedEvenWhileACallIsInProgress() throws Exception {
+    var result =
+        callFence(
+            (tx, token) ->
+                Background.start(
+                        () -> {
+                          assertInactive(work.context().fence());
+                          return true;
+                        })
+                    .result());
+
+    assertThat(result.orElseThrow().handoffPrepared()).isTrue();
+  }
+
+  @Test
+  void handOffOnAnotherThread_isRefused_andNeverDeniesAnEarlierSend() {
+    assertThat(handOffWithoutCarrying()).isEqualTo(WorkExit.retryBeforeEffect("DUR120"));
+    assertThat(work.send(tx -> true)).isEqualTo(WorkExit.succeeded("sent"));
+    assertThat(handOffWithoutCarrying()).isEqualTo(WorkExit.ambiguous("DUR120"));
+  }
+
+  private WorkExit<String> handOffWithoutCarrying() {
+    return work.context()
+        .handOff(tx -> true)
+        .thenSend(
+            key -> {
+              throw new AssertionError("Nothing may be sent");
+            });
   }
 }

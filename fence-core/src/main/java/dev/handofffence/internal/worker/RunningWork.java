@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.jooq.DSLContext;
 
@@ -62,6 +63,11 @@ final class RunningWork<P, R> implements WorkContext<P, R> {
   @Override
   public HandoffFence fence() {
     return invocation.fence();
+  }
+
+  @Override
+  public Executor carryTo(Executor threads) {
+    return invocation.carryTo(threads);
   }
 
   @Override

@@ -10,6 +10,7 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.jooq.DSLContext;
 
@@ -46,6 +47,11 @@ final class RecordingContext<P, R> implements WorkContext<P, R> {
   @Override
   public HandoffFence fence() {
     return new RecordingFence(work.fence(), recorded);
+  }
+
+  @Override
+  public Executor carryTo(Executor threads) {
+    return work.carryTo(threads);
   }
 
   @Override
