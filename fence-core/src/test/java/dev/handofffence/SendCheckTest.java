@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
@@ -286,7 +287,8 @@ class SendCheckTest {
                                   .thenSend(
                                       key ->
                                           WorkExit.succeeded(
-                                              String.valueOf(captured.add(SendCheck.current())))))
+                                              String.valueOf(captured.add(SendCheck.current())))),
+                          work.carryTo(task -> new Thread(task).start()))
                       .join();
               assertThatThrownBy(captured.get(1)::verify).isInstanceOf(SendRefusedException.class);
               captured.add(SendCheck.current());
@@ -296,6 +298,36 @@ class SendCheckTest {
     assertThat(APPLICATION.store.state(job)).isEqualTo("succeeded");
     assertThat(List.of(captured.get(0), captured.get(2), SendCheck.current()))
         .allSatisfy(SendCheck::verify);
+  }
+
+  @Test
+  void carriedTask_sharesTheCheckOfItsSend_andIsRefusedAfterIt() {
+    List<SendCheck> checks = new ArrayList<>();
+
+    run(
+        contract,
+        shutdown,
+        work -> {
+          Executor helper = work.carryTo(task -> new Thread(task).start());
+          Runnable capture = () -> checks.add(SendCheck.current());
+          WorkExit<String> exit =
+              work.handOff(tx -> true)
+                  .thenSend(
+                      key -> {
+                        capture.run();
+                        CompletableFuture.runAsync(capture, helper).join();
+                        SendCheck.exempt(
+                            () ->
+                                CompletableFuture.runAsync(capture, work.carryTo(Runnable::run))
+                                    .isDone());
+                        return WorkExit.succeeded("sent");
+                      });
+          CompletableFuture.runAsync(capture, helper).join();
+          return exit;
+        });
+
+    assertThat(checks).hasSize(4).containsOnly(checks.get(0));
+    assertThatThrownBy(checks.get(3)::verify).isInstanceOf(SendRefusedException.class);
   }
 
   @Test

@@ -3,6 +3,7 @@ package dev.handofffence.failover;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.CancellationToken;
+import dev.handofffence.FenceException;
 import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
@@ -225,6 +226,9 @@ class FenceAfterFailoverTest {
       }
       transaction.commit();
       work.fence().requireCommitted(decision.orElseThrow());
+    } catch (FenceException e) {
+      refusals.add(e.problem().code());
+      throw e;
     }
     return WorkExit.succeeded(send(work.providerKey()));
   }

@@ -4,6 +4,7 @@ import static dev.handofffence.fixture.ApplicationSchema.record;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.CancellationToken;
+import dev.handofffence.FenceException;
 import dev.handofffence.HandoffResult;
 import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
@@ -25,9 +26,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Epoch rotation waits for open handoffs. No handoff of the old epoch commits afterwards. */
 class EpochRotationTest extends HandoffFixture {
 
-  private static final OperationResult<HandoffResult> EPOCH_REFUSAL =
-      OperationResult.failure(Problem.EPOCH_MISMATCH);
-
   private static final String ACTIVATE_NEW_EPOCH =
       "UPDATE durable.store SET active_epoch = gen_random_uuid()";
 
@@ -48,7 +46,7 @@ class EpochRotationTest extends HandoffFixture {
     caller.commit();
     assertThat(rotation.result()).isNotEqualTo(epoch());
     assertThat(application.isRecorded("before the rotation")).isTrue();
-    assertThat(callFenceExpectingNoCallback()).isEqualTo(EPOCH_REFUSAL);
+    assertStoppedBy(Problem.EPOCH_MISMATCH);
   }
 
   /**
@@ -64,8 +62,11 @@ class EpochRotationTest extends HandoffFixture {
       var call = Background.start(() -> callFence((tx, token) -> true));
       rotation.awaitBlocked(backend);
       rotation.execute(commits ? "COMMIT" : "ROLLBACK");
-      assertThat(call.result())
-          .matches(result -> commits ? result.equals(EPOCH_REFUSAL) : result.isSuccess());
+      if (commits) {
+        assertThrown(Problem.EPOCH_MISMATCH, call::result);
+      } else {
+        assertPrepared(call.result());
+      }
     }
   }
 
@@ -94,13 +95,14 @@ class EpochRotationTest extends HandoffFixture {
     try (CallerSession session = CallerSession.open(database)) {
       for (int count = 0; ; count++) {
         String operation = job.scopeId() + " " + count;
-        OperationResult<HandoffResult> result =
-            job.handOff(
-                session.connection(),
-                (tx, token) -> record(tx, operation),
-                CancellationToken.none());
-        if (!result.isSuccess()) {
-          assertThat(result).isEqualTo(EPOCH_REFUSAL);
+        try {
+          assertPrepared(
+              job.handOff(
+                  session.connection(),
+                  (tx, token) -> record(tx, operation),
+                  CancellationToken.none()));
+        } catch (FenceException e) {
+          assertThat(e.problem()).isEqualTo(Problem.EPOCH_MISMATCH);
           return count;
         }
         session.commit();

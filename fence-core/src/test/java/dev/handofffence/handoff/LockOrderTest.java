@@ -3,7 +3,6 @@ package dev.handofffence.handoff;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.HandoffResult;
-import dev.handofffence.OperationResult;
 import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.RunningJob.Row;
 import java.util.EnumSet;
@@ -85,8 +84,7 @@ class LockOrderTest extends HandoffFixture {
       cause.apply(database, work);
 
       // If the fence requested one of the competitor's locks, this call would time out.
-      assertThat(callFenceExpectingNoCallback())
-          .isEqualTo(OperationResult.failure(cause.problem()));
+      assertStoppedBy(cause.problem());
     } finally {
       RefusalCause.repair(database);
     }
@@ -120,7 +118,7 @@ class LockOrderTest extends HandoffFixture {
       case STORE, SCOPE -> EnumSet.allOf(Row.class);
       case WORK -> EnumSet.of(Row.DISPATCH, Row.PERMIT);
       case DISPATCH -> EnumSet.of(Row.PERMIT);
-      case PERMIT, EXPIRY -> EnumSet.noneOf(Row.class);
+      case PERMIT -> EnumSet.noneOf(Row.class);
     };
   }
 

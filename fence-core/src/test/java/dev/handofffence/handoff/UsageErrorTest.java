@@ -8,7 +8,6 @@ import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.CancellationSource;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.FenceException;
-import dev.handofffence.OperationResult;
 import dev.handofffence.Problem;
 import dev.handofffence.fixture.ApplicationSchema;
 import dev.handofffence.fixture.CallerSession;
@@ -218,12 +217,11 @@ class UsageErrorTest extends HandoffFixture {
   }
 
   @Test
-  void anotherStore_isRefusedWithoutALock() throws Exception {
+  void anotherStore_throwsWithoutALock() throws Exception {
     RefusalCause.OTHER_STORE.apply(database, work);
     ApplicationSchema.mark(caller.connection(), "other store");
 
-    assertThat(callFenceExpectingNoCallback())
-        .isEqualTo(OperationResult.failure(Problem.STORE_MISMATCH));
+    assertStoppedBy(Problem.STORE_MISMATCH);
     assertNothingLocked();
     caller.commit();
     assertThat(application.isMarked("other store")).isTrue();

@@ -6,6 +6,7 @@ import static dev.handofffence.internal.Internals.identityOf;
 
 import dev.handofffence.CancellationToken;
 import dev.handofffence.Evidence;
+import dev.handofffence.FenceException;
 import dev.handofffence.OperationResult.Failure;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
@@ -299,6 +300,8 @@ final class Library implements AutoCloseable {
       return result instanceof Failure<?> refused
           ? refused.problem().name().toLowerCase(Locale.ROOT)
           : Action.PREPARED;
+    } catch (FenceException e) {
+      return e.problem().name().toLowerCase(Locale.ROOT);
     } finally {
       runtime.commit();
       runtime.setAutoCommit(true);
