@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
@@ -308,7 +307,7 @@ class SendCheckTest {
         contract,
         shutdown,
         work -> {
-          Executor helper = work.carryTo(task -> new Thread(task).start());
+          var helper = work.carryTo(task -> new Thread(task).start());
           Runnable capture = () -> checks.add(SendCheck.current());
           WorkExit<String> exit =
               work.handOff(tx -> true)

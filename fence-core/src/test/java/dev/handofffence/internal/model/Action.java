@@ -229,14 +229,14 @@ enum Action {
       return "work_terminal";
     } else if (tables.dispatch != Dispatch.LEASED) {
       return "claim_lost";
-    } else if (transitions.refusesHandoff(tables)) {
-      return "effect_confirmed";
     } else if (tables.cancelRequested) {
       return "cancellation_requested";
     } else if (tables.leaseExpired) {
       return "lease_expired";
+    } else if (tables.deadlinePassed) {
+      return "deadline_passed";
     }
-    return tables.deadlinePassed ? "deadline_passed" : PREPARED;
+    return transitions.refusesHandoff(tables) ? "effect_confirmed" : PREPARED;
   }
 
   private String runCommand(Tables tables, Transitions transitions) {
