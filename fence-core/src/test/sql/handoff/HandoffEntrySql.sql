@@ -18,15 +18,15 @@ select
     pg_catalog.current_setting('lock_timeout'), pg_catalog.current_setting('statement_timeout'),
     pg_catalog.current_setting('idle_in_transaction_session_timeout')
   )) as unbounded,
-  (1 / case
+  case
     when case
       when (
         pg_catalog.current_setting('transaction_isolation') = 'read committed'
         and pg_catalog.current_setting('transaction_read_only') = 'off'
       ) then pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697)
-    end is not null then 1
-    else 0
-  end) as epoch_lock,
+    end is not null then true
+    else durable.stop_handoff(reason := 'UNSUPPORTED_TRANSACTION_MODE')
+  end as epoch_lock,
   pg_catalog.set_config('durable.scopes', :scopes, true) as work_scopes,
   pg_catalog.set_config('durable.handoff', '', true) as no_marker;
 
@@ -97,12 +97,12 @@ select
     when w.final_state is not null then 'WORK_FAILED_OR_CANCELED'
     when d.matches_claim is null then 'DISPATCH_ABSENT'
     when d.matches_claim = false then 'CLAIM_LOST'
+    when d.cancel_requested_at is not null then 'CANCELLATION_REQUESTED'
+    when not ((d.lease_expires_at > pg_catalog.clock_timestamp()) is true) then 'LEASE_EXPIRED'
+    when ((d.deadline_at <= pg_catalog.clock_timestamp()) is true) then 'DEADLINE_PASSED'
     when p.state is null then 'PERMIT_ABSENT'
     when p.state <> cast('admitted' as durable.permit_state) then 'PERMIT_SETTLED'
     when d.may_send = false then 'EFFECT_CONFIRMED'
-    when d.cancel_requested_at is not null then 'CANCELLATION_REQUESTED'
-    when d.lease_expires_at <= pg_catalog.clock_timestamp() then 'LEASE_EXPIRED'
-    when d.deadline_at <= pg_catalog.clock_timestamp() then 'DEADLINE_PASSED'
   end as refusal,
   pg_catalog.set_config(
     'enable_seqscan',
@@ -165,6 +165,11 @@ from (
         when d.matches_claim then cast(:work_id as uuid)
       end
       and durable.permit.lease_generation = :lease_generation
+      and not (
+        d.cancel_requested_at is not null
+        or not ((d.lease_expires_at > pg_catalog.clock_timestamp()) is true)
+        or ((d.deadline_at <= pg_catalog.clock_timestamp()) is true)
+      )
     )
     for no key update
   ) as p

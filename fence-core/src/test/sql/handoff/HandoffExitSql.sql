@@ -1,33 +1,30 @@
 -- HandoffExitSql.CHECK
 select
-  (1 / case
-    when (
-      durable.expired_limit(
-        job_scope := :scope_key,
-        job := cast(:work_id as uuid)
-      ) is null
-      and case
-        when cast(
-          pg_catalog.pg_current_xact_id()
-          as varchar
-        ) <> :transaction_id then 'TRANSACTION_ENDED'
-        when coalesce(
-          pg_catalog.current_setting('durable.scopes', true),
-          ''
-        ) not in (
-          :scopes, :plain_scopes
-        ) then 'SCOPES_CHANGED'
-        when current_user <> :user then 'ROLE_CHANGED'
-        when pg_catalog.current_setting('search_path') <> :search_path then 'SEARCH_PATH_CHANGED'
-        when pg_catalog.current_setting('transaction_read_only') <> 'off' then 'ACCESS_MODE_CHANGED'
-        when coalesce(
-          pg_catalog.current_setting('durable.handoff', true),
-          ''
-        ) <> :mark then 'SAVEPOINT_ROLLED_BACK'
-      end is null
-    ) then 1
-    else 0
-  end),
+  (durable.stop_handoff(reason := coalesce(
+    case
+      when cast(
+        pg_catalog.pg_current_xact_id()
+        as varchar
+      ) <> :transaction_id then 'TRANSACTION_ENDED'
+      when coalesce(
+        pg_catalog.current_setting('durable.scopes', true),
+        ''
+      ) not in (
+        :scopes, :plain_scopes
+      ) then 'SCOPES_CHANGED'
+      when current_user <> :user then 'ROLE_CHANGED'
+      when pg_catalog.current_setting('search_path') <> :search_path then 'SEARCH_PATH_CHANGED'
+      when pg_catalog.current_setting('transaction_read_only') <> 'off' then 'ACCESS_MODE_CHANGED'
+      when coalesce(
+        pg_catalog.current_setting('durable.handoff', true),
+        ''
+      ) <> :mark then 'SAVEPOINT_ROLLED_BACK'
+    end,
+    durable.expired_limit(
+      job_scope := :scope_key,
+      job := cast(:work_id as uuid)
+    )
+  )) is null),
   pg_catalog.set_config(
     'durable.scopes',
     :prior_scopes,
@@ -90,16 +87,12 @@ select case
 end as change;
 
 -- HandoffExitSql.READ_SCHEMA_MISSING
-select (pg_catalog.to_regclass('durable.store') is null) as schema_missing;
-
--- HandoffExitSql.READ_TIME_REFUSAL
-select coalesce(
-  durable.expired_limit(
-    job_scope := :scope_key,
-    job := cast(:work_id as uuid)
-  ),
-  'LEASE_EXPIRED'
-) as refusal;
+select
+  (pg_catalog.to_regclass('durable.store') is null) as schema_missing,
+  (
+    pg_catalog.current_setting('transaction_isolation') = 'read committed'
+    and pg_catalog.current_setting('transaction_read_only') = 'off'
+  ) as is_supported_mode;
 
 -- HandoffExitSql.READ_VISIBILITY
 select
@@ -129,12 +122,6 @@ select
     )
   ) > 0) as permit;
 
--- HandoffExitSql.REFUSE[0]: HandoffExitSql.ROLLBACK_TO_CALLBACK
--- HandoffExitSql.REFUSE[1]: HandoffExitSql.READ_TIME_REFUSAL
--- HandoffExitSql.REFUSE[2]: HandoffExitSql.RESTORE
--- HandoffExitSql.REFUSE[3]: HandoffExitSql.RELEASE_CALLBACK
--- HandoffExitSql.REFUSE[4]: HandoffExitSql.RELEASE_OPERATION
-
 -- HandoffExitSql.RELEASE_CALLBACK
 RELEASE SAVEPOINT durable_cb;
 
@@ -143,7 +130,7 @@ RELEASE SAVEPOINT durable_op;
 
 -- HandoffExitSql.RESTORE
 select
-  (1 / case
+  case
     when (
       coalesce(
         pg_catalog.current_setting('durable.handoff', true),
@@ -153,9 +140,9 @@ select
         pg_catalog.pg_current_xact_id()
         as varchar
       ) = :transaction_id
-    ) then 1
-    else 0
-  end),
+    ) then true
+    else durable.stop_handoff(reason := 'SAVEPOINT_REPLACED')
+  end,
   pg_catalog.set_config('durable.scopes', :prior_scopes, true),
   pg_catalog.set_config('durable.handoff', :prior_marker, true);
 
@@ -177,7 +164,7 @@ select
 
 -- HandoffExitSql.ROLLBACK_CALL_AFTER_CALLBACK[0]: HandoffExitSql.ROLLBACK_TO_OPERATION
 -- HandoffExitSql.ROLLBACK_CALL_AFTER_CALLBACK[1]
-select (1 / case
+select case
   when (
     coalesce(
       pg_catalog.current_setting('durable.handoff', true),
@@ -187,9 +174,9 @@ select (1 / case
       pg_catalog.pg_current_xact_id()
       as varchar
     ) = :transaction_id
-  ) then 1
-  else 0
-end);
+  ) then true
+  else durable.stop_handoff(reason := 'SAVEPOINT_REPLACED')
+end;
 
 -- HandoffExitSql.ROLLBACK_CALL_AFTER_CALLBACK[2]: HandoffExitSql.RELEASE_OPERATION
 
@@ -210,36 +197,33 @@ SAVEPOINT durable_check;
 
 -- HandoffExitSql.SHORT_CHECK
 select (
-  cast(
-    coalesce(
-      case
-        when cast(
-          pg_catalog.pg_current_xact_id()
-          as varchar
-        ) <> :transaction_id then 'TRANSACTION_ENDED'
-        when coalesce(
-          pg_catalog.current_setting('durable.scopes', true),
-          ''
-        ) not in (
-          :scopes, :plain_scopes
-        ) then 'SCOPES_CHANGED'
-        when current_user <> :user then 'ROLE_CHANGED'
-        when pg_catalog.current_setting('search_path') <> :search_path then 'SEARCH_PATH_CHANGED'
-        when pg_catalog.current_setting('transaction_read_only') <> 'off' then 'ACCESS_MODE_CHANGED'
-        when coalesce(
-          pg_catalog.current_setting('durable.handoff', true),
-          ''
-        ) <> :mark then 'SAVEPOINT_ROLLED_BACK'
-      end,
-      case
-        when pg_catalog.clock_timestamp() >= (pg_catalog.now() + interval '100 milliseconds') then durable.expired_limit(
-          job_scope := :scope_key,
-          job := cast(:work_id as uuid)
-        )
-      end
-    )
-    as int
-  ) is null
+  durable.stop_handoff(reason := coalesce(
+    case
+      when cast(
+        pg_catalog.pg_current_xact_id()
+        as varchar
+      ) <> :transaction_id then 'TRANSACTION_ENDED'
+      when coalesce(
+        pg_catalog.current_setting('durable.scopes', true),
+        ''
+      ) not in (
+        :scopes, :plain_scopes
+      ) then 'SCOPES_CHANGED'
+      when current_user <> :user then 'ROLE_CHANGED'
+      when pg_catalog.current_setting('search_path') <> :search_path then 'SEARCH_PATH_CHANGED'
+      when pg_catalog.current_setting('transaction_read_only') <> 'off' then 'ACCESS_MODE_CHANGED'
+      when coalesce(
+        pg_catalog.current_setting('durable.handoff', true),
+        ''
+      ) <> :mark then 'SAVEPOINT_ROLLED_BACK'
+    end,
+    case
+      when pg_catalog.clock_timestamp() >= (pg_catalog.now() + interval '100 milliseconds') then durable.expired_limit(
+        job_scope := :scope_key,
+        job := cast(:work_id as uuid)
+      )
+    end
+  )) is null
   and pg_catalog.set_config(
     'durable.scopes',
     :prior_scopes,

@@ -10,7 +10,7 @@ select
     pg_catalog.pg_current_xact_id()
     as varchar
   ) as transaction_id,
-  (1 / case
+  case
     when (
       pg_catalog.pg_try_advisory_xact_lock_shared(7521414230330205697)
       and pg_catalog.pg_try_advisory_xact_lock_shared(:scope_key)
@@ -58,9 +58,9 @@ select
         true
       ) is not null
       and pg_catalog.set_config('enable_seqscan', 'off', true) is not null
-    ) then 1
-    else 0
-  end) as locks;
+    ) then true
+    else durable.stop_handoff(reason := 'EPOCH_OR_SCOPE_BUSY')
+  end as locks;
 
 -- ShortEntrySql.LOCK_AND_RECORD
 insert into durable.handoff (scope_key, work_id, lease_generation, handoff_id)
@@ -78,6 +78,7 @@ where (
     and not (durable.dispatch.store_changed)
     and not (durable.dispatch.has_outcome)
     and durable.dispatch.may_send
+    and durable.dispatch.lease_expires_at is not null
     and least(durable.dispatch.lease_expires_at, durable.dispatch.deadline_at) > (pg_catalog.clock_timestamp() + interval '100 milliseconds')
     and pg_catalog.set_config(
       'enable_seqscan',
