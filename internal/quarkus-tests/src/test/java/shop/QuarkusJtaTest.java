@@ -186,7 +186,7 @@ class QuarkusJtaTest {
                 mayReturn.join(); // ignores interrupts
               }
             });
-    queue.enqueueAndCommit(refund.contract().request(id, id));
+    queue.enqueueAndCommit(refund.definition().contract().request(id, id));
     Worker.Builder impatient =
         Worker.builder(queue).register(refund.definition()).stallThreshold(Duration.ofSeconds(2));
 
