@@ -68,6 +68,7 @@ class StatementPlansTest {
               "follows a claim that failed, and reads only leased jobs"),
           entry(
               "CommandSql.PROVIDER_KEY", "reads one job by its ID, and only in an encrypted store"),
+          entry("HandoffExitSql.ROLLBACK_CALL_AFTER_CALLBACK[1]", "reads settings, and no table"),
           entry("DataNodeSql.IS_DATA_NODE", "reads one row of the catalog, and only on Citus"),
           entry("CopyComparisonSql.PAGE", "needs a second database, and scans a whole scope"),
           entry("CopyComparisonSql.MISSING", "needs a second database, and scans a whole scope"),
