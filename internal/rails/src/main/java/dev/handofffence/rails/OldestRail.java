@@ -21,7 +21,9 @@ record OldestRail(Versions versions) implements Rail {
    * irrelevant.
    */
   private static final String TESTS =
-      "*Test,!**/architecture/*,!**/documents/*,!**/model/*,!**/crash/*";
+      "*Test,!**/architecture/*,!**/documents/*,!**/model/*,!**/crash/*"
+          + ",!SqlSnapshotTest" // the oldest jOOQ formats SQL differently
+          + ",!ApplicationCallbackTest"; // the oldest Flyway does not scan db.callback
 
   /**
    * The JUnit tag of the tests that use the driver's {@code autosave} option. They are excluded,
