@@ -1,5 +1,7 @@
 package shop;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import dev.handofffence.Handoff;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
@@ -60,7 +62,7 @@ final class Incident {
    */
   static Incident replay(DataSource database, int minutes) {
     WorkStore.of(database).deploy();
-    Incident incident = new Incident(WorkQueue.of(database));
+    Incident incident = new Incident(WorkQueue.of(DSL.using(database, SQLDialect.POSTGRES)));
     IncidentClock clock = new IncidentClock(database);
     for (int remaining = minutes - 1; remaining >= 0; remaining--) {
       clock.startMinute();

@@ -15,7 +15,7 @@ import java.util.UUID;
  *     log.info("{} took {}", event.contract(), event.duration());
  *   }
  * };
- * WorkQueue queue = WorkQueue.builder(dataSource).listener(listener).build();
+ * WorkQueue queue = WorkQueue.builder(db).listener(listener).build();
  * }</pre>
  */
 public interface WorkListener {

@@ -1,5 +1,6 @@
 package dev.handofffence;
 
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -174,7 +175,7 @@ class ApiFuzzTest {
 
   @Test
   void builders_rejectInvalidSettings() {
-    fuzz(WorkQueue.Builder.class, WorkQueue.builder(store.database.runtime()), () -> {});
+    fuzz(WorkQueue.Builder.class, WorkQueue.builder(DSL.using(store.database.runtime(), SQLDialect.POSTGRES)), () -> {});
     fuzz(Worker.Builder.class, store.builder(), () -> {});
   }
 

@@ -1,5 +1,7 @@
 package dev.handofffence;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
@@ -171,7 +173,7 @@ class CallFailuresTest {
       }
       try (Worker worker =
           APPLICATION
-              .worker(WorkQueue.of(pool), hanging.definition(), other.definition())
+              .worker(WorkQueue.of(DSL.using(pool, SQLDialect.POSTGRES)), hanging.definition(), other.definition())
               .stallThreshold(Duration.ofHours(1))
               .drainTimeout(Duration.ZERO)
               .start()) {
@@ -216,7 +218,7 @@ class CallFailuresTest {
       UUID work = store.enqueue(hanging.contract);
       Worker.Builder worker =
           APPLICATION
-              .worker(WorkQueue.of(pool), hanging.definition())
+              .worker(WorkQueue.of(DSL.using(pool, SQLDialect.POSTGRES)), hanging.definition())
               .stallThreshold(Duration.ofMillis(500));
 
       until(
@@ -500,7 +502,7 @@ class CallFailuresTest {
             published.add(event.error().orElseThrow());
           }
         };
-    return WorkQueue.builder(store.database.runtime())
+    return WorkQueue.builder(DSL.using(store.database.runtime(), SQLDialect.POSTGRES))
         .errorRedactor(redactor)
         .listener(listener)
         .build();

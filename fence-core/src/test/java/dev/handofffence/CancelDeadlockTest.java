@@ -1,5 +1,7 @@
 package dev.handofffence;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -37,7 +39,7 @@ class CancelDeadlockTest {
     // from checking.
     database.execute("ALTER DATABASE " + database.name() + " SET deadlock_timeout = '1h'");
     WorkQueue queue =
-        WorkQueue.builder(database.runtime())
+        WorkQueue.builder(DSL.using(database.runtime(), SQLDialect.POSTGRES))
             .handoffLockTimeout(Duration.ofMinutes(5))
             .handoffStatementTimeout(Duration.ofMinutes(6))
             .build();
@@ -84,7 +86,7 @@ class CancelDeadlockTest {
 
   @Test
   void deadlockBetweenApplicationTransactions_isReported() throws Exception {
-    WorkQueue queue = WorkQueue.of(database.runtime());
+    WorkQueue queue = WorkQueue.of(DSL.using(database.runtime(), SQLDialect.POSTGRES));
     queue.enqueueAndCommit(CHARGE.request("order-17", "a note"));
     try (CallerSession caller = deadlockVictim();
         CallerSession other = CallerSession.open(database.superuser())) {

@@ -1,5 +1,7 @@
 package dev.handofffence;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -130,7 +132,7 @@ class DocumentedLimitsTest {
 
   private static Worker.Builder worker() {
     return Worker.builder(
-        WorkQueue.builder(new PGSimpleDataSource())
+        WorkQueue.builder(DSL.using(new PGSimpleDataSource(), SQLDialect.POSTGRES))
             .storeId(UUID.randomUUID())
             .epoch(UUID.randomUUID())
             .build());

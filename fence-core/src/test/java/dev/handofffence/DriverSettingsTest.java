@@ -1,5 +1,7 @@
 package dev.handofffence;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariConfig;
@@ -32,7 +34,7 @@ class DriverSettingsTest {
       pool.setDataSource(application.store.database.runtimeWith(setting));
       try (HikariDataSource runtime = new HikariDataSource(pool)) {
         for (int number = 0; number < JOBS; number++) {
-          assertIsSent(application, WorkQueue.of(runtime), "order-" + number);
+          assertIsSent(application, WorkQueue.of(DSL.using(runtime, SQLDialect.POSTGRES)), "order-" + number);
         }
       }
     }

@@ -45,7 +45,7 @@ class ManyWorkersTest {
     WorkContract<String, String> contract = Application.contract(ProviderSafety.IDEMPOTENT);
     CountingConnections connections = new CountingConnections(database.dataSource());
     Worker.Builder builder =
-        Worker.builder(WorkQueue.of(connections))
+        Worker.builder(WorkQueue.of(DSL.using(connections, SQLDialect.POSTGRES)))
             // How often a periodic poll competes with the notified worker depends on the machine's
             // speed, so only notifications wake these workers.
             .pollInterval(Duration.ofHours(1), Duration.ofHours(1))
@@ -56,7 +56,7 @@ class ManyWorkersTest {
       awaitIdleWorkers(db);
       assertThat(connections.opened() - opened).isEqualTo(2 * WORKERS);
 
-      WorkQueue queue = WorkQueue.of(database.dataSource());
+      WorkQueue queue = WorkQueue.of(DSL.using(database.dataSource(), SQLDialect.POSTGRES));
       for (int i = 0; i < JOBS; i++) {
         queue.enqueueAndCommit(contract.request("order-" + i, "a note"));
         awaitIdleWorkers(db);

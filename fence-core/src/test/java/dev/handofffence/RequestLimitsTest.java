@@ -1,5 +1,7 @@
 package dev.handofffence;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static dev.handofffence.fixture.EnqueueFixture.SEND;
 import static dev.handofffence.fixture.EnqueueFixture.request;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -183,7 +185,7 @@ class RequestLimitsTest {
   }
 
   private WorkQueue.Builder builder() {
-    return WorkQueue.builder(unreachable).storeId(UUID.randomUUID()).epoch(UUID.randomUUID());
+    return WorkQueue.builder(DSL.using(unreachable, SQLDialect.POSTGRES)).storeId(UUID.randomUUID()).epoch(UUID.randomUUID());
   }
 
   private static RetryPolicy schedule(Duration... offsets) {

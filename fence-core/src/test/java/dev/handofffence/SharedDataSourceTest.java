@@ -85,7 +85,7 @@ class SharedDataSourceTest {
               return (tenant.get() == 0 ? database : other).runtime();
             }
           };
-      WorkQueue queue = WorkQueue.of(routing);
+      WorkQueue queue = WorkQueue.of(DSL.using(routing, SQLDialect.POSTGRES));
 
       Concurrently.run(
           12,
@@ -109,7 +109,7 @@ class SharedDataSourceTest {
 
   @Test
   void workerOnAScopedQueue_isRejected() {
-    WorkQueue queue = WorkQueue.of(database.runtime());
+    WorkQueue queue = WorkQueue.of(DSL.using(database.runtime(), SQLDialect.POSTGRES));
     assertThatThrownBy(() -> Worker.builder(queue.scope("canary")))
         .hasMessageContainingAll("DUR100", "all scopes", "one store per database");
   }
@@ -120,7 +120,7 @@ class SharedDataSourceTest {
       DataSource second = PostgresServer.actingAs(DurableDatabase.RUNTIME, first.superuser());
       assertThatThrownBy(() -> WorkStore.of(second).deploy())
           .hasMessageContaining("one store per database");
-      assertThatThrownBy(() -> WorkQueue.of(second)).hasMessageContaining("one store per database");
+      assertThatThrownBy(() -> WorkQueue.of(DSL.using(second, SQLDialect.POSTGRES))).hasMessageContaining("one store per database");
     }
   }
 

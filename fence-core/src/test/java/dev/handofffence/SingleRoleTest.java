@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
 class SingleRoleTest {
 
   @AutoClose private final SingleRoleDatabase owner = new SingleRoleDatabase();
-  private final WorkQueue queue = WorkQueue.of(owner.dataSource());
+  private final WorkQueue queue = WorkQueue.of(DSL.using(owner.dataSource(), SQLDialect.POSTGRES));
   private final DSLContext db = DSL.using(owner.dataSource(), SQLDialect.POSTGRES);
 
   @Test
@@ -93,7 +93,7 @@ class SingleRoleTest {
     WorkContract<String, String> contract = Application.contract(ProviderSafety.IDEMPOTENT);
     try (DurableDatabase database = DurableDatabase.create();
         TestRole successor = TestRole.create(database, "")) {
-      WorkQueue.of(database.runtime()).enqueueAndCommit(contract.request("order-1", "a note"));
+      WorkQueue.of(DSL.using(database.runtime(), SQLDialect.POSTGRES)).enqueueAndCommit(contract.request("order-1", "a note"));
 
       database.execute(
           "REASSIGN OWNED BY %s TO %s".formatted(DurableDatabase.OWNER, successor.name()));
@@ -101,7 +101,7 @@ class SingleRoleTest {
       assertThat(WorkStore.of(successor.connections()).deploy().check()).isEmpty();
       assertThat(WorkOperator.of(database.operator()).counts()).hasSize(1);
       assertThat(
-              Worker.builder(WorkQueue.of(database.runtime()))
+              Worker.builder(WorkQueue.of(DSL.using(database.runtime(), SQLDialect.POSTGRES)))
                   .dispatcher(database.dispatcher())
                   .register(
                       Application.definition(

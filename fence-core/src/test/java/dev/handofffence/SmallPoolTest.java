@@ -48,7 +48,7 @@ class SmallPoolTest {
 
   @Test
   void threads_holdAtMostOneConnectionAndNoneDuringSend() throws Exception {
-    WorkQueue queue = WorkQueue.of(trackingPool);
+    WorkQueue queue = WorkQueue.of(DSL.using(trackingPool, SQLDialect.POSTGRES));
     ChargeCard executor = new ChargeCard();
     try (Worker worker =
         Worker.builder(queue).register(executor.definition()).concurrency(8).start()) {

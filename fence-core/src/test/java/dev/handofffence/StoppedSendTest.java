@@ -1,5 +1,7 @@
 package dev.handofffence;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -194,7 +196,7 @@ class StoppedSendTest {
           }
         };
     WorkQueue queue =
-        WorkQueue.builder(application.store.database.runtime()).listener(listener).build();
+        WorkQueue.builder(DSL.using(application.store.database.runtime(), SQLDialect.POSTGRES)).listener(listener).build();
     return application.worker(queue, Application.definition(ONE_ATTEMPT, body));
   }
 }

@@ -52,7 +52,7 @@ class StorePerDatabaseTest {
   private static final class Shard implements AutoCloseable {
     final SingleRoleDatabase database = new SingleRoleDatabase();
     final DSLContext db = DSL.using(database.dataSource(), SQLDialect.POSTGRES);
-    final WorkQueue queue = WorkQueue.of(database.dataSource());
+    final WorkQueue queue = WorkQueue.of(DSL.using(database.dataSource(), SQLDialect.POSTGRES));
     final Worker worker;
 
     Shard(ChargeCard executor) {

@@ -57,7 +57,7 @@ class SynchronousReplicationTest {
   private final WorkContract<String, String> contract =
       Store.testContract(ProviderSafety.MANUAL_RESOLUTION);
   private final String scope = Store.newScope();
-  private final WorkQueue queue = WorkQueue.of(DATABASE).scope(scope);
+  private final WorkQueue queue = WorkQueue.of(DSL.using(DATABASE, SQLDialect.POSTGRES)).scope(scope);
   private final List<UUID> sent = new CopyOnWriteArrayList<>();
 
   @BeforeAll
@@ -92,7 +92,7 @@ class SynchronousReplicationTest {
   @Test
   void unconfirmedClaim_startsNoAttempt() {
     // A contract's first worker declares its callbacks. That commit would fail before the claim.
-    run(WorkQueue.of(DATABASE), work -> WorkExit.succeeded("done"));
+    run(WorkQueue.of(DSL.using(DATABASE, SQLDialect.POSTGRES)), work -> WorkExit.succeeded("done"));
     queue.enqueueAndCommit(contract.request("second", "a note"));
 
     withoutStandby(
@@ -100,7 +100,7 @@ class SynchronousReplicationTest {
             catchThrowable(
                 () ->
                     run(
-                        WorkQueue.of(DATABASE),
+                        WorkQueue.of(DSL.using(DATABASE, SQLDialect.POSTGRES)),
                         work -> WorkExit.succeeded(send(work.providerKey())))));
 
     assertThat(sent).isEmpty();
@@ -118,8 +118,8 @@ class SynchronousReplicationTest {
     List<WorkExit<String>> exits = new ArrayList<>();
     run(
         framework
-            ? WorkQueue.builder(DATABASE).transactions(SQL::transactionResult).build()
-            : WorkQueue.of(DATABASE),
+            ? WorkQueue.builder(DATABASE, SQL::transactionResult).build()
+            : WorkQueue.of(DSL.using(DATABASE, SQLDialect.POSTGRES)),
         work -> {
           exits.add(
               withoutStandby(
@@ -136,7 +136,7 @@ class SynchronousReplicationTest {
     try (PostgresCluster standby = PRIMARY.startStandby(Map.of("cluster_name", "present"))) {
       requireStandby("present");
       run(
-          WorkQueue.builder(DATABASE).transactions(SQL::transactionResult).build(),
+          WorkQueue.builder(DATABASE, SQL::transactionResult).build(),
           work -> work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded(send(key))));
       standby.promote();
 

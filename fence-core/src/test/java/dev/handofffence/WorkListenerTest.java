@@ -1,5 +1,7 @@
 package dev.handofffence;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
@@ -48,7 +50,7 @@ class WorkListenerTest {
           }
         };
     WorkQueue queue =
-        WorkQueue.builder(APPLICATION.store.database.runtime()).listener(listener).build();
+        WorkQueue.builder(DSL.using(APPLICATION.store.database.runtime(), SQLDialect.POSTGRES)).listener(listener).build();
     WorkContract<String, String> contract = Application.contract(ProviderSafety.IDEMPOTENT);
     APPLICATION.store.enqueue(contract);
 

@@ -1,5 +1,7 @@
 package payloads;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -104,7 +106,7 @@ class KotlinPayloadTest {
     DataSource database =
         PostgresServer.shared().superuser(PostgresServer.shared().createDatabase());
     WorkStore.of(database).deploy();
-    WorkQueue queue = WorkQueue.of(database);
+    WorkQueue queue = WorkQueue.of(DSL.using(database, SQLDialect.POSTGRES));
     queue.enqueueAndCommit(contract(Original.class).request("order-1", new Original("ada", 1999)));
 
     WithNote repeated = new WithNote("ada", 1999, null);

@@ -20,8 +20,7 @@ class Fence {
   @Singleton
   WorkQueue queue(DataSource dataSource, TransactionManager manager, EntityManager entities) {
     WorkStore.of(dataSource).deploy();
-    return WorkQueue.builder(dataSource)
-        .transactions(JtaTransactions.of(manager, dataSource).jpa(entities))
+    return WorkQueue.builder(dataSource, JtaTransactions.of(manager, dataSource).jpa(entities))
         .build();
   }
 

@@ -289,7 +289,7 @@ class QuarkusJtaTest {
 
   @Test
   void workerWithoutTheRunner_warnsAtStartup() {
-    assertThat(logOfAWorkerOn(WorkQueue.of(dataSource))).contains("JTA is on the class path");
+    assertThat(logOfAWorkerOn(WorkQueue.of(DSL.using(dataSource, SQLDialect.POSTGRES)))).contains("JTA is on the class path");
     assertThat(logOfAWorkerOn(queue)).doesNotContain("JTA");
   }
 

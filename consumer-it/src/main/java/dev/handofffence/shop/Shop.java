@@ -1,5 +1,7 @@
 package dev.handofffence.shop;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.worker.Worker;
@@ -18,7 +20,7 @@ final class Shop {
   }
 
   static Worker start(DataSource database, PaymentProvider provider) {
-    return Worker.builder(WorkQueue.of(database))
+    return Worker.builder(WorkQueue.of(DSL.using(database, SQLDialect.POSTGRES)))
         .register(new ChargeCard(provider).definition())
         .start();
   }

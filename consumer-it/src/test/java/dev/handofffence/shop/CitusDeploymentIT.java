@@ -1,5 +1,7 @@
 package dev.handofffence.shop;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static dev.handofffence.testing.CitusNode.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -150,7 +152,7 @@ class CitusDeploymentIT {
             node.superuser(shop.name), owner, node.dataSource(shop.name, shop.role("runtime")))) {
       WorkStore store = WorkStore.of(source);
       WorkQueue queue =
-          WorkQueue.builder(source)
+          WorkQueue.builder(DSL.using(source, SQLDialect.POSTGRES))
               .storeId(shop.store.storeId())
               .epoch(shop.store.epoch().orElseThrow())
               .build();
@@ -159,7 +161,7 @@ class CitusDeploymentIT {
       assertNamesDataNode(store::epoch);
       assertNamesDataNode(
           () -> store.eraseScope("default", AuditInfo.reason("test").actor("test")));
-      assertNamesDataNode(() -> WorkQueue.of(source));
+      assertNamesDataNode(() -> WorkQueue.of(DSL.using(source, SQLDialect.POSTGRES)));
       assertNamesDataNode(() -> queue.enqueueAndCommit(request));
       assertNamesDataNode(() -> queue.find(ChargeCard.CONTRACT, "order"));
       assertNamesDataNode(() -> WorkOperator.of(source).counts());

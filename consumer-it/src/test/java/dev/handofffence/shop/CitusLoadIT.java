@@ -64,7 +64,7 @@ class CitusLoadIT {
     try (var pool = new HikariDataSource()) {
       pool.setDataSource(shop.dataSource("runtime"));
       pool.setMaximumPoolSize(20);
-      WorkQueue queue = WorkQueue.of(pool);
+      WorkQueue queue = WorkQueue.of(DSL.using(pool, SQLDialect.POSTGRES));
       Orders orders = new Orders(DSL.using(pool, SQLDialect.POSTGRES), queue);
       List<Worker> workers = List.of(startWorker(queue), startWorker(queue));
       try {

@@ -120,7 +120,7 @@ final class CitusShop implements AutoCloseable {
   }
 
   WorkQueue queue() {
-    return WorkQueue.of(dataSource("runtime"));
+    return WorkQueue.of(DSL.using(dataSource("runtime"), SQLDialect.POSTGRES));
   }
 
   /** Creates an order for customer 1. */

@@ -74,7 +74,7 @@ class LiquibaseTest {
         WorkContract.of("ping", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
             .idempotencyWindow(Duration.ofHours(24));
     TestWorker worker =
-        TestWorker.on(WorkQueue.of(dataSource), dataSource)
+        TestWorker.on(WorkQueue.of(DSL.using(dataSource, SQLDialect.POSTGRES)), dataSource)
             .register(
                 WorkDefinition.of(ping)
                     .alwaysAuthorized()

@@ -87,12 +87,12 @@ record PayoutDatabase(String name) implements AutoCloseable {
   }
 
   WorkQueue queue() {
-    return WorkQueue.of(as(RUNTIME)).scope(SCOPE);
+    return WorkQueue.of(DSL.using(as(RUNTIME), SQLDialect.POSTGRES)).scope(SCOPE);
   }
 
   /** Runs one attempt on a real worker with the restricted roles. */
   void runOnce(WorkDefinition<Payout, String> executor) {
-    Worker.builder(WorkQueue.of(as(RUNTIME)))
+    Worker.builder(WorkQueue.of(DSL.using(as(RUNTIME), SQLDialect.POSTGRES)))
         .dispatcher(as(DISPATCHER))
         .register(executor)
         .runOnce(1, Duration.ofMinutes(5));

@@ -30,7 +30,7 @@ final class ShopDatabase implements AutoCloseable {
   private final String name = reusable.name();
   final DataSource dataSource = reusable.pool(ROLE, PASSWORD);
   final DSLContext db = DSL.using(dataSource, SQLDialect.POSTGRES);
-  final WorkQueue queue = WorkQueue.of(dataSource);
+  final WorkQueue queue = WorkQueue.of(DSL.using(dataSource, SQLDialect.POSTGRES));
   final Orders orders = new Orders(db, queue);
 
   ShopDatabase() {

@@ -1,5 +1,7 @@
 package dev.handofffence.shop;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static dev.handofffence.shop.ShopDatabase.CUSTOMER_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -29,7 +31,7 @@ class SmallPoolTest {
           };
 
       Worker.Builder builder =
-          Worker.builder(WorkQueue.of(pool))
+          Worker.builder(WorkQueue.of(DSL.using(pool, SQLDialect.POSTGRES)))
               .register(
                   new PausingExecutor(new ChargeCard(provider), pool::watchThisThread, () -> {})
                       .definition())

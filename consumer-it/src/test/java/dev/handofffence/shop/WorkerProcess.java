@@ -149,7 +149,7 @@ final class WorkerProcess implements AutoCloseable {
           return reference;
         };
     Worker.builder(
-            WorkQueue.builder(dataSource).transactions(new PausingRunner(db, pausePoint)).build())
+            WorkQueue.builder(dataSource, new PausingRunner(db, pausePoint)).build())
         .register(
             new PausingExecutor(
                     new ChargeCard(provider),

@@ -1,5 +1,7 @@
 package dev.handofffence.crash;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static dev.handofffence.fixture.OperatorCommands.TICKET;
 import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
 import static dev.handofffence.fixture.OperatorCommands.jobFilter;
@@ -98,7 +100,7 @@ final class CrashFixture implements AutoCloseable {
       UUID epoch,
       ProviderClient provider,
       Breakpoints breakpoints) {
-    WorkQueue queue = WorkQueue.builder(runtime).epoch(epoch).build();
+    WorkQueue queue = WorkQueue.builder(DSL.using(runtime, SQLDialect.POSTGRES)).epoch(epoch).build();
     return Worker.builder(queue)
         .dispatcher(dispatcher)
         .concurrency(8)

@@ -1,5 +1,7 @@
 package dev.handofffence.diagnostics;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static dev.handofffence.fixture.OperatorCommands.TICKET;
 import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
 import static dev.handofffence.fixture.OperatorCommands.jobFilter;
@@ -100,7 +102,7 @@ final class ProblemFixture implements AutoCloseable {
             new Class<?>[] {DataSource.class, Connection.class, DatabaseMetaData.class},
             (proxy, method, arguments) ->
                 method.getName().equals("getDatabaseProductName") ? "H2" : proxy);
-    return thrownBy(() -> WorkQueue.of((DataSource) h2));
+    return thrownBy(() -> WorkQueue.of(DSL.using((DataSource) h2, SQLDialect.POSTGRES)));
   }
 
   Problem enqueueInADisabledScope() {
@@ -143,7 +145,7 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   Problem enqueueInAnotherStore() {
-    var other = WorkQueue.builder(database.runtime()).storeId(UUID.randomUUID());
+    var other = WorkQueue.builder(DSL.using(database.runtime(), SQLDialect.POSTGRES)).storeId(UUID.randomUUID());
     return thrownBy(() -> other.build().enqueueAndCommit(SEND.request("c", "a note")));
   }
 
@@ -241,7 +243,7 @@ final class ProblemFixture implements AutoCloseable {
 
   Problem payloadOfAnErasedJob() {
     var charge = Store.testContract(ProviderSafety.IDEMPOTENT);
-    var scoped = WorkQueue.of(database.runtime()).scope(SCOPE);
+    var scoped = WorkQueue.of(DSL.using(database.runtime(), SQLDialect.POSTGRES)).scope(SCOPE);
     scoped.enqueueAndCommit(charge.request("order-1", "a note"));
     scoped.cancel(charge, "order-1");
     WorkStore.of(database.retention())
@@ -500,7 +502,7 @@ final class ProblemFixture implements AutoCloseable {
     try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
       competitor.execute("LOCK TABLE durable.dispatch");
       Worker.Builder shortLockTimeout =
-          Worker.builder(WorkQueue.of(database.runtimeWith("options=-c lock_timeout=100ms")))
+          Worker.builder(WorkQueue.of(DSL.using(database.runtimeWith("options=-c lock_timeout=100ms"), SQLDialect.POSTGRES)))
               .dispatcher(database.dispatcherWith("options=-c lock_timeout=100ms"))
               .register(Body.executor(SEND, sending()));
       return shortLockTimeout.runOnce(1, Duration.ofMinutes(5)).stoppedBy().orElseThrow();
@@ -557,7 +559,7 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   private WorkQueue queue() {
-    return WorkQueue.builder(database.pool(DurableDatabase.RUNTIME))
+    return WorkQueue.builder(DSL.using(database.pool(DurableDatabase.RUNTIME), SQLDialect.POSTGRES))
         .epoch(database.epoch())
         .build()
         .scope(SCOPE);
@@ -565,7 +567,7 @@ final class ProblemFixture implements AutoCloseable {
 
   private Worker.Builder worker(WorkDefinition<?, ?> executor) {
     return Worker.builder(
-            WorkQueue.builder(database.pool(DurableDatabase.RUNTIME))
+            WorkQueue.builder(DSL.using(database.pool(DurableDatabase.RUNTIME), SQLDialect.POSTGRES))
                 .epoch(database.epoch())
                 .build())
         .dispatcher(database.pool(DurableDatabase.DISPATCHER))

@@ -1,5 +1,7 @@
 package dev.handofffence.encryption;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -387,7 +389,7 @@ class EncryptionTest {
   }
 
   private WorkQueue queue(Encryption encryption) {
-    return WorkQueue.builder(store.runtime()).encryption(encryption).build();
+    return WorkQueue.builder(DSL.using(store.runtime(), SQLDialect.POSTGRES)).encryption(encryption).build();
   }
 
   private Worker.Builder worker(WorkQueue queue) {

@@ -1,5 +1,7 @@
 package dev.handofffence.encryption;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -110,7 +112,7 @@ class KeyAgreementTest {
   }
 
   private WorkQueue queue(Encryption encryption) {
-    return WorkQueue.builder(store.runtime()).encryption(encryption).build();
+    return WorkQueue.builder(DSL.using(store.runtime(), SQLDialect.POSTGRES)).encryption(encryption).build();
   }
 
   private Worker start(String name, WorkQueue queue) {

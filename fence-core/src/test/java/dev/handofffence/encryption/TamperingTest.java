@@ -1,5 +1,7 @@
 package dev.handofffence.encryption;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -37,7 +39,7 @@ class TamperingTest {
   @AutoClose private final Store store = new Store();
   private final Keys keys = new Keys();
   private final WorkQueue queue =
-      WorkQueue.builder(store.runtime()).encryption(keys.original()).build();
+      WorkQueue.builder(DSL.using(store.runtime(), SQLDialect.POSTGRES)).encryption(keys.original()).build();
   private final WorkOperator operator = store.operator().encryption(keys.original());
   private final List<String> sent = new CopyOnWriteArrayList<>();
 
@@ -84,7 +86,7 @@ class TamperingTest {
 
     store.workStore().encrypt(keys.rotated(), AuditInfo.reason("test").actor("olga"));
 
-    WorkQueue rotated = WorkQueue.builder(store.runtime()).encryption(keys.withoutOldKey()).build();
+    WorkQueue rotated = WorkQueue.builder(DSL.using(store.runtime(), SQLDialect.POSTGRES)).encryption(keys.withoutOldKey()).build();
     assertThat(rotated.find(CHARGE, "order-1").orElseThrow().result()).contains("early");
   }
 
@@ -142,7 +144,7 @@ class TamperingTest {
           return WorkExit.succeeded("receipt");
         });
 
-    WorkQueue started = WorkQueue.builder(store.runtime()).encryption(keys.original()).build();
+    WorkQueue started = WorkQueue.builder(DSL.using(store.runtime(), SQLDialect.POSTGRES)).encryption(keys.original()).build();
     assertThat(started.find(CHARGE, "order-1").orElseThrow().result()).contains("receipt");
     encrypt();
     assertThat(started.find(CHARGE, "order-1").orElseThrow().result()).contains("receipt");

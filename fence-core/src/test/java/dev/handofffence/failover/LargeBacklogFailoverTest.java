@@ -1,5 +1,7 @@
 package dev.handofffence.failover;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -63,7 +65,7 @@ class LargeBacklogFailoverTest {
   void enqueueAfterAPromotion_neitherWaitsForTheBacklogNorChangesIt() throws Exception {
     sql(primary, "CREATE USER shop; GRANT CREATE ON DATABASE postgres TO shop");
     WorkStore.of(primary.dataSource("postgres", "shop")).deploy();
-    WorkQueue.of(primary.dataSource("postgres", "shop"))
+    WorkQueue.of(DSL.using(primary.dataSource("postgres", "shop"), SQLDialect.POSTGRES))
         .scope("backlog")
         .enqueueAndCommit(CONTRACT.request("order-1", "10 EUR"));
     sql(primary, MULTIPLY);
@@ -74,7 +76,7 @@ class LargeBacklogFailoverTest {
       source.setUrl(
           "jdbc:postgresql://127.0.0.1:%d,127.0.0.1:%d/postgres?user=shop&targetServerType=primary&hostRecheckSeconds=0"
               .formatted(primary.port(), standby.port()));
-      WorkQueue queue = WorkQueue.of(source).scope("new");
+      WorkQueue queue = WorkQueue.of(DSL.using(source, SQLDialect.POSTGRES)).scope("new");
       String before = sql(standby, BACKLOG_VERSION);
       assertThat(before).startsWith(2 * BACKLOG + "|");
       primary.crash();
@@ -111,7 +113,7 @@ class LargeBacklogFailoverTest {
                 }
                 return work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded("receipt"));
               });
-      Worker worker = Worker.builder(WorkQueue.of(pool)).register(executor).start();
+      Worker worker = Worker.builder(WorkQueue.of(DSL.using(pool, SQLDialect.POSTGRES))).register(executor).start();
       try (worker) {
         CompletableFuture.allOf(newJob, sample).get(20, TimeUnit.MINUTES);
       }

@@ -1,5 +1,7 @@
 package dev.handofffence.failover;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.awaitility.Awaitility.await;
 
 import dev.handofffence.WorkQueue;
@@ -33,7 +35,7 @@ final class Link implements AutoCloseable {
         };
     worker =
         merchant
-            .worker(WorkQueue.of(source))
+            .worker(WorkQueue.of(DSL.using(source, SQLDialect.POSTGRES)))
             .name(name)
             .heartbeatInterval(Duration.ofMinutes(5))
             .start();

@@ -1,5 +1,7 @@
 package dev.handofffence.failover;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static dev.handofffence.ProviderSafety.IDEMPOTENT;
 import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
 import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
@@ -79,7 +81,7 @@ final class Merchant {
 
   Merchant(DataSource owner, DataSource runtime, DataSource dispatcher, DataSource operator) {
     this.store = WorkStore.of(owner);
-    this.queue = WorkQueue.of(runtime);
+    this.queue = WorkQueue.of(DSL.using(runtime, SQLDialect.POSTGRES));
     this.dispatcher = dispatcher;
     this.operator = WorkOperator.of(operator);
   }

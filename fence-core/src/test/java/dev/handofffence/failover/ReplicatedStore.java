@@ -1,5 +1,7 @@
 package dev.handofffence.failover;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
@@ -54,8 +56,8 @@ abstract class ReplicatedStore {
     try (HikariDataSource pool = new HikariDataSource()) {
       pool.setDataSource(dataSource(DurableDatabase.RUNTIME));
       pool.setMaximumPoolSize(20);
-      Worker one = merchant.worker(WorkQueue.of(pool)).start();
-      Worker two = merchant.worker(WorkQueue.of(pool)).start();
+      Worker one = merchant.worker(WorkQueue.of(DSL.using(pool, SQLDialect.POSTGRES))).start();
+      Worker two = merchant.worker(WorkQueue.of(DSL.using(pool, SQLDialect.POSTGRES))).start();
       try (one;
           two) {
         awaitTrue(primary, "SELECT count(DISTINCT lease_owner) = 2 FROM durable.permit");

@@ -93,7 +93,7 @@ class ClusterLimitsTest {
       dispatcher.setUrl(arguments[0]);
       dispatcher.setUser(DurableDatabase.DISPATCHER);
       dispatcher.setPassword(DurableDatabase.PASSWORD);
-      Worker.builder(WorkQueue.of(pool))
+      Worker.builder(WorkQueue.of(DSL.using(pool, SQLDialect.POSTGRES)))
           .dispatcher(dispatcher)
           .name("node-" + ProcessHandle.current().pid())
           .register(

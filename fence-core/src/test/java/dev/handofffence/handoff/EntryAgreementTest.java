@@ -1,5 +1,7 @@
 package dev.handofffence.handoff;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.HandoffViolationException;
@@ -192,7 +194,7 @@ class EntryAgreementTest extends HandoffFixture {
         "autosave=always cleanupSavepoints=true"
       })
   void autosave_changesNoDecision(String options) {
-    WorkQueue queue = WorkQueue.builder(database.runtimeWith(options.split(" "))).build();
+    WorkQueue queue = WorkQueue.builder(DSL.using(database.runtimeWith(options.split(" ")), SQLDialect.POSTGRES)).build();
     work = RunningJob.create(database, queue);
 
     assertThat(work.send(tx -> tx.execute("SET LOCAL search_path = app") >= 0))

@@ -1,5 +1,7 @@
 package dev.handofffence.handoff;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -59,7 +61,7 @@ class LostHandoffTest {
   void requireCommitted_distinguishesLostFromCommittedHandoffs() throws Exception {
     int reusedIds = 0;
     flushOnlyAtCommit();
-    WorkQueue queue = WorkQueue.of(database.runtime());
+    WorkQueue queue = WorkQueue.of(DSL.using(database.runtime(), SQLDialect.POSTGRES));
     List<RunningJob> jobs = new ArrayList<>();
     for (int i = 0; i < 2 * HANDOFFS * CRASHES; i++) {
       jobs.add(RunningJob.create(database, queue));

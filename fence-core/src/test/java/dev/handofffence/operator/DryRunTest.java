@@ -1,5 +1,7 @@
 package dev.handofffence.operator;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Evidence;
@@ -30,7 +32,7 @@ class DryRunTest {
           .idempotencyWindow(Duration.ofHours(24));
 
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
-  private final WorkQueue queue = WorkQueue.of(database.runtime()).scope("shop");
+  private final WorkQueue queue = WorkQueue.of(DSL.using(database.runtime(), SQLDialect.POSTGRES)).scope("shop");
   private final WorkOperator operator = WorkOperator.of(database.operator());
 
   @BeforeEach

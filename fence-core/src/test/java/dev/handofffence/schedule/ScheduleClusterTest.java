@@ -48,7 +48,7 @@ class ScheduleClusterTest {
       DataSource pool = pool(arguments[0], DurableDatabase.RUNTIME);
       DSLContext provider = DSL.using(pool, SQLDialect.POSTGRES);
       Worker.Builder worker =
-          Worker.builder(WorkQueue.of(pool))
+          Worker.builder(WorkQueue.of(DSL.using(pool, SQLDialect.POSTGRES)))
               .dispatcher(pool(arguments[0], DurableDatabase.DISPATCHER))
               .register(
                   Application.definition(

@@ -103,7 +103,7 @@ class ScheduleRestoreTest {
     DataSource original = primary.dataSource("shop", "shop");
     WorkStore.of(original).deploy();
     for (Billing executor : executors) {
-      WorkQueue.of(original)
+      WorkQueue.of(DSL.using(original, SQLDialect.POSTGRES))
           .schedule(
               Schedule.every(DAY, executor.contract.request(executor.contract.name(), "plan"))
                   .startingAt(firstRunAt)
@@ -153,7 +153,7 @@ class ScheduleRestoreTest {
   }
 
   private void run(DataSource database) {
-    Worker.Builder worker = Worker.builder(WorkQueue.of(database));
+    Worker.Builder worker = Worker.builder(WorkQueue.of(DSL.using(database, SQLDialect.POSTGRES)));
     executors.forEach(each -> worker.register(each.definition()));
     assertThat(worker.runOnce(100, Duration.ofMinutes(5)).stoppedBy()).isEmpty();
   }

@@ -1,5 +1,6 @@
 package dev.handofffence.schedule;
 
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
@@ -427,7 +428,7 @@ class ScheduleTest {
       failOver();
     }
 
-    WorkQueue.of(store.database.runtime()).schedule(dailyAnHourLater("new"));
+    WorkQueue.of(DSL.using(store.database.runtime(), SQLDialect.POSTGRES)).schedule(dailyAnHourLater("new"));
     run();
     // Neither a retry, another failover nor an epoch rotation lets the jobs run or be reconciled.
     assertThat(store.operator().retry(WorkFilter.all(), AUDIT).changed()).isZero();

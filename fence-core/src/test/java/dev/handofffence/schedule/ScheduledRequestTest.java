@@ -1,5 +1,7 @@
 package dev.handofffence.schedule;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -59,7 +61,7 @@ class ScheduledRequestTest {
   private final Map<UUID, String> charges = new ConcurrentHashMap<>();
 
   private final WorkQueue queue =
-      WorkQueue.builder(store.runtime())
+      WorkQueue.builder(DSL.using(store.runtime(), SQLDialect.POSTGRES))
           .encryption(keys)
           .listener(
               new WorkListener() {

@@ -71,7 +71,7 @@ class UpgradeDuringBackupTest {
       pool.setDataSource(owner);
       pool.setMaximumPoolSize(20);
       pool.setMinimumIdle(0);
-      WorkQueue queue = WorkQueue.of(pool);
+      WorkQueue queue = WorkQueue.of(DSL.using(pool, SQLDialect.POSTGRES));
       try (Worker first = worker(queue);
           Worker second = worker(queue)) {
         Background<Duration> checkouts = Background.start(() -> checkOut(pool, queue));

@@ -1,5 +1,7 @@
 package dev.handofffence.split;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static dev.handofffence.split.Tenants.SPLIT;
 import static dev.handofffence.split.Tenants.TIMEOUT;
 import static dev.handofffence.split.Tenants.assertRefused;
@@ -70,20 +72,20 @@ final class SplitProcedure {
         (scope, owner) -> {
           DataSource former = owner.equals(original) ? copy : original;
           assertThat(
-                  WorkQueue.of(owner)
+                  WorkQueue.of(DSL.using(owner, SQLDialect.POSTGRES))
                       .scope(scope)
                       .enqueueAndCommit(request("succeeded"))
                       .isDuplicate())
               .isTrue();
           assertRefused(
               Problem.SCOPE_MOVED,
-              () -> WorkQueue.of(former).scope(scope).enqueueAndCommit(request("succeeded")));
+              () -> WorkQueue.of(DSL.using(former, SQLDialect.POSTGRES)).scope(scope).enqueueAndCommit(request("succeeded")));
           assertThat(
                   WorkStore.of(former).eraseScope(scope, AuditInfo.reason("split").actor("olga")))
               .isEqualTo(11);
           assertRefused(
               Problem.SCOPE_MOVED,
-              () -> WorkQueue.of(former).scope(scope).enqueueAndCommit(request("succeeded")));
+              () -> WorkQueue.of(DSL.using(former, SQLDialect.POSTGRES)).scope(scope).enqueueAndCommit(request("succeeded")));
           assertThat(WorkStore.of(former).check()).isEmpty();
           tenants.runOnce(former);
         });

@@ -1,5 +1,7 @@
 package dev.handofffence.split;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static dev.handofffence.split.Tenants.CHARGE;
 import static dev.handofffence.split.Tenants.SPLIT;
 import static dev.handofffence.split.Tenants.TIMEOUT;
@@ -51,7 +53,7 @@ class SplitTest {
 
   @Test
   void changesBetweenTheCopyAndTheMark_areReportedAndKept() {
-    WorkQueue queue = WorkQueue.of(original).scope("moves");
+    WorkQueue queue = WorkQueue.of(DSL.using(original, SQLDialect.POSTGRES)).scope("moves");
     queue.enqueueAllAndCommit(
         List.of(
             request("sent"),
@@ -87,7 +89,7 @@ class SplitTest {
 
   @Test
   void copyThatPrecedesTheMark_isRefusedAtTheTakeoverEvenIfNoJobHasChanged() {
-    WorkQueue queue = WorkQueue.of(original).scope("moves");
+    WorkQueue queue = WorkQueue.of(DSL.using(original, SQLDialect.POSTGRES)).scope("moves");
     queue.schedule(
         Schedule.every(Duration.ofDays(30), CHARGE.request("subscription", "scheduled")));
     DataSource stale = copy();
@@ -100,7 +102,7 @@ class SplitTest {
 
   @Test
   void scopeMarkedOnBothCopies_losesNothing() {
-    WorkQueue.of(original).scope("moves").enqueueAndCommit(request("order"));
+    WorkQueue.of(DSL.using(original, SQLDialect.POSTGRES)).scope("moves").enqueueAndCommit(request("order"));
     DataSource copy = copy();
     assertThat(messages(WorkStore.of(original).compareWithCopy(copy)))
         .containsExactly("Both databases own scope moves, so both can send its jobs.");
@@ -132,7 +134,7 @@ class SplitTest {
 
     Schedule changed = Schedule.every(Duration.ofDays(200), CHARGE.request("invoice", "scheduled"));
     try (Worker worker = tenants.worker(copy).schedule(changed).start()) {
-      WorkQueue.of(copy).scope("other").enqueueAndCommit(request("order"));
+      WorkQueue.of(DSL.using(copy, SQLDialect.POSTGRES)).scope("other").enqueueAndCommit(request("order"));
       await()
           .atMost(TIMEOUT)
           .until(

@@ -75,7 +75,7 @@ final class Tenants {
   }
 
   Worker.Builder worker(DataSource database) {
-    return Worker.builder(WorkQueue.of(database))
+    return Worker.builder(WorkQueue.of(DSL.using(database, SQLDialect.POSTGRES)))
         .register(
             WorkDefinition.of(CHARGE)
                 .alwaysAuthorized()
@@ -109,7 +109,7 @@ final class Tenants {
   /** Gives each scope a job in every state and a schedule with a due run, and pauses it. */
   void fill(DataSource database, String... scopes) {
     WorkOperator operator = WorkOperator.of(database);
-    WorkQueue queue = WorkQueue.of(database);
+    WorkQueue queue = WorkQueue.of(DSL.using(database, SQLDialect.POSTGRES));
     for (String scope : scopes) {
       queue
           .scope(scope)
@@ -158,7 +158,7 @@ final class Tenants {
    */
   void finish(DataSource database, String scope) {
     WorkOperator operator = WorkOperator.of(database);
-    WorkQueue queue = WorkQueue.of(database).scope(scope);
+    WorkQueue queue = WorkQueue.of(DSL.using(database, SQLDialect.POSTGRES)).scope(scope);
     WorkFilter jobs = WorkFilter.all().scope(scope);
     operator.flow().resume(FlowTarget.ofScope(scope), SPLIT);
     assertThat(queue.reportOutcome(CHARGE, scope + "/pending", Evidence.applied("paid")))

@@ -1,5 +1,7 @@
 package dev.handofffence.store;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -164,7 +166,7 @@ class BackupRecipesTest {
   }
 
   private WorkQueue queue(PostgresCluster server) {
-    return WorkQueue.of(server.dataSource(database, "runtime"));
+    return WorkQueue.of(DSL.using(server.dataSource(database, "runtime"), SQLDialect.POSTGRES));
   }
 
   private void enqueue(PostgresCluster server, String scope) {

@@ -1,5 +1,7 @@
 package dev.handofffence.store;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -36,7 +38,7 @@ class DamagedStoreTest {
 
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
   private final WorkStore store = WorkStore.of(database.owner());
-  private final WorkQueue queue = WorkQueue.of(database.runtime());
+  private final WorkQueue queue = WorkQueue.of(DSL.using(database.runtime(), SQLDialect.POSTGRES));
 
   @BeforeEach
   void enqueue() {

@@ -1,5 +1,7 @@
 package dev.handofffence.store;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -35,7 +37,7 @@ class ErasureTest {
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
   private final WorkStore store = WorkStore.of(database.pool(DurableDatabase.RETENTION));
   private final WorkQueue queue =
-      WorkQueue.of(database.pool(DurableDatabase.RUNTIME)).scope("acme");
+      WorkQueue.of(DSL.using(database.pool(DurableDatabase.RUNTIME), SQLDialect.POSTGRES)).scope("acme");
   private final WorkOperator operator = WorkOperator.of(database.pool(DurableDatabase.OPERATOR));
 
   @Test

@@ -1,5 +1,7 @@
 package dev.handofffence.store;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -60,14 +62,14 @@ class InvalidInputTest {
   void wrongStoreIdAndWrongEpoch_haveDifferentCodes() {
     assertThatThrownBy(
             () ->
-                WorkQueue.builder(database.runtime())
+                WorkQueue.builder(DSL.using(database.runtime(), SQLDialect.POSTGRES))
                     .storeId(UUID.randomUUID())
                     .build()
                     .enqueueAndCommit(request()))
         .hasMessageContaining(Problem.STORE_MISMATCH.code());
     assertThatThrownBy(
             () ->
-                WorkQueue.builder(database.runtime())
+                WorkQueue.builder(DSL.using(database.runtime(), SQLDialect.POSTGRES))
                     .epoch(UUID.randomUUID())
                     .build()
                     .enqueueAndCommit(request()))
@@ -223,7 +225,7 @@ class InvalidInputTest {
         database.queryValue("SELECT pg_terminate_backend(" + rows.getInt(1) + ", 5000)");
       }
 
-      assertThatThrownBy(() -> WorkQueue.of(database.runtime()).in(caller).enqueue(request()))
+      assertThatThrownBy(() -> WorkQueue.of(DSL.using(database.runtime(), SQLDialect.POSTGRES)).in(caller).enqueue(request()))
           .isInstanceOf(FenceException.class)
           .hasMessageContaining("DUR103");
     }
@@ -243,7 +245,7 @@ class InvalidInputTest {
   }
 
   private static void enqueue(DataSource source) {
-    WorkQueue.of(source).enqueueAndCommit(request());
+    WorkQueue.of(DSL.using(source, SQLDialect.POSTGRES)).enqueueAndCommit(request());
   }
 
   private static WorkRequest<String, String> request() {

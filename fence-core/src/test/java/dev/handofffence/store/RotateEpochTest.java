@@ -114,7 +114,7 @@ class RotateEpochTest {
     try (Connection enqueueing = database.runtime().getConnection();
         CallerSession other = CallerSession.open(database)) {
       enqueueing.setAutoCommit(false);
-      WorkQueue.of(database.runtime())
+      WorkQueue.of(DSL.using(database.runtime(), SQLDialect.POSTGRES))
           .in(enqueueing)
           .enqueue(Store.request(Store.testContract(ProviderSafety.IDEMPOTENT)));
       other.execute(LOCK_EPOCH_SHARED);

@@ -1,5 +1,7 @@
 package dev.handofffence.worker;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -77,7 +79,7 @@ class AllowedEndpointTest {
   private static @Nullable Throwable handOff(DataSource application, String... allowed) {
     AtomicReference<@Nullable Throwable> thrown = new AtomicReference<>();
     WorkContract<String, String> contract = Store.testContract(ProviderSafety.IDEMPOTENT);
-    WorkQueue.Builder queue = WorkQueue.builder(store.database.runtime());
+    WorkQueue.Builder queue = WorkQueue.builder(DSL.using(store.database.runtime(), SQLDialect.POSTGRES));
     for (String url : allowed) {
       queue.allowEndpoint(url);
     }

@@ -1,5 +1,7 @@
 package dev.handofffence.worker;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -324,7 +326,7 @@ class RunOnceTest {
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("concurrency must be between 1 and 1,000, but was 0");
     assertThatThrownBy(
-            () -> WorkQueue.builder(store.database.runtime()).allowEndpoint("http://localhost"))
+            () -> WorkQueue.builder(DSL.using(store.database.runtime(), SQLDialect.POSTGRES)).allowEndpoint("http://localhost"))
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("PostgreSQL JDBC URL");
   }

@@ -1,5 +1,7 @@
 package dev.handofffence.worker;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -155,7 +157,7 @@ class SecretsTest {
             values.add(event);
           }
         };
-    Worker.builder(WorkQueue.builder(database.runtime()).listener(listener).build())
+    Worker.builder(WorkQueue.builder(DSL.using(database.runtime(), SQLDialect.POSTGRES)).listener(listener).build())
         .dispatcher(database.dispatcher())
         .register(
             Body.executor(
@@ -207,7 +209,7 @@ class SecretsTest {
     assertNoSecretInError(
         () -> WorkStore.of(database.owner()).rotateEpoch(AuditInfo.reason("hush").actor(tooLong)));
     assertNoSecretInError(
-        () -> WorkQueue.builder(database.runtime()).allowEndpoint("jdbc:hush://hush:hush@hush"));
+        () -> WorkQueue.builder(DSL.using(database.runtime(), SQLDialect.POSTGRES)).allowEndpoint("jdbc:hush://hush:hush@hush"));
     assertNoSecretInError(() -> queue().enqueueAndCommit(request(contract(new FailingCodec()))));
   }
 
@@ -245,7 +247,7 @@ class SecretsTest {
   }
 
   private WorkQueue queue() {
-    return WorkQueue.of(database.runtime()).scope(SCOPE);
+    return WorkQueue.of(DSL.using(database.runtime(), SQLDialect.POSTGRES)).scope(SCOPE);
   }
 
   private static WorkRequest<String, String> request(WorkContract<String, String> contract) {
@@ -262,7 +264,7 @@ class SecretsTest {
 
   private Worker.Builder builder(DataSource runtime) {
     return Worker.builder(
-            WorkQueue.builder(runtime)
+            WorkQueue.builder(DSL.using(runtime, SQLDialect.POSTGRES))
                 .errorRedactor(error -> null)
                 .storeId(database.storeId())
                 .epoch(database.epoch())

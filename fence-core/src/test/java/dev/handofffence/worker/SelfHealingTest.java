@@ -97,7 +97,7 @@ class SelfHealingTest {
   @Tag("slow")
   void poolOfUselessSessions_isReplaced(String statement) throws SQLException {
     try (HikariDataSource pool = pool()) {
-      WorkQueue queue = WorkQueue.of(pool);
+      WorkQueue queue = WorkQueue.of(DSL.using(pool, SQLDialect.POSTGRES));
       UUID work = queue.scope(Store.SCOPE).enqueueAndCommit(Store.request(contract)).workId();
       spoil(pool, statement, statement.equals(READ_ONLY) ? 10 : 2);
 
@@ -112,7 +112,7 @@ class SelfHealingTest {
   @ValueSource(strings = {READ_ONLY, "SET ROLE " + DurableDatabase.RETENTION})
   void uselessSessions_areDiscardedByHandoffs(String statement) throws SQLException {
     try (HikariDataSource pool = pool();
-        Worker worker = worker(WorkQueue.of(pool)).start()) {
+        Worker worker = worker(WorkQueue.of(DSL.using(pool, SQLDialect.POSTGRES))).start()) {
       WorkerFixture.untilHealthy(worker);
       spoil(pool, statement, 7);
 
@@ -134,7 +134,7 @@ class SelfHealingTest {
   @EnumSource
   void readOnlySession_isDiscardedByTheFirstCall(Call kind) throws SQLException {
     try (HikariDataSource pool = pool()) {
-      WorkQueue queue = WorkQueue.of(pool);
+      WorkQueue queue = WorkQueue.of(DSL.using(pool, SQLDialect.POSTGRES));
       queue.enqueueAndCommit(contract.request("first", ""));
       RetentionPolicy policy = RetentionPolicy.of(Duration.ofDays(1), Duration.ofDays(7));
       Runnable call =
@@ -183,7 +183,7 @@ class SelfHealingTest {
   @Test
   void handoffsWithoutPrivileges_makeTheWorkerUnhealthy() {
     try (HikariDataSource pool = pool();
-        Worker worker = worker(WorkQueue.of(pool)).start()) {
+        Worker worker = worker(WorkQueue.of(DSL.using(pool, SQLDialect.POSTGRES))).start()) {
       WorkerFixture.untilSucceeded(store, store.enqueue(contract));
       spoiler = "SET ROLE " + DurableDatabase.RETENTION;
       pool.getHikariPoolMXBean().softEvictConnections();

@@ -1,5 +1,7 @@
 package dev.handofffence.worker;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -93,7 +95,7 @@ class WorkerConnectionsTest {
     List<UUID> jobs = Stream.generate(() -> store.enqueue(contract)).limit(20).toList();
     try (HikariDataSource pool = pool(10);
         Worker worker =
-            Worker.builder(WorkQueue.of(pool))
+            Worker.builder(WorkQueue.of(DSL.using(pool, SQLDialect.POSTGRES)))
                 .dispatcher(store.database.dispatcher())
                 .register(Body.executor(contract, WorkerFixture.succeeding()))
                 .start()) {

@@ -1,5 +1,7 @@
 package dev.handofffence.worker;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Problem;
@@ -272,7 +274,7 @@ class WorkerHealthTest {
   }
 
   private UUID enqueueInActiveEpoch() {
-    return WorkQueue.of(store.database.runtime())
+    return WorkQueue.of(DSL.using(store.database.runtime(), SQLDialect.POSTGRES))
         .enqueueAndCommit(Store.request(contract))
         .workId();
   }

@@ -1,5 +1,7 @@
 package dev.handofffence.worker;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Encryption;
@@ -90,7 +92,7 @@ class WorkerLogTest {
   @Test
   void keysThatAreNotInUse_makeTheStartupLineAWarning() {
     Encryption keys = new Keys().original();
-    WorkQueue queue = WorkQueue.builder(store.runtime()).encryption(keys).build();
+    WorkQueue queue = WorkQueue.builder(DSL.using(store.runtime(), SQLDialect.POSTGRES)).encryption(keys).build();
     Worker.Builder builder =
         Worker.builder(queue)
             .dispatcher(store.dispatcher())

@@ -1,5 +1,7 @@
 package dev.handofffence.worker;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.FenceException;
@@ -104,7 +106,7 @@ class WorkerRestartTest {
 
   /** Retries each enqueue until it succeeds, as an application would. */
   private void enqueueAll() {
-    WorkQueue queue = WorkQueue.of(database.runtime());
+    WorkQueue queue = WorkQueue.of(DSL.using(database.runtime(), SQLDialect.POSTGRES));
     List<Integer> remaining = new ArrayList<>(IntStream.range(0, JOBS).boxed().toList());
     while (!remaining.isEmpty()) {
       try {
@@ -120,7 +122,7 @@ class WorkerRestartTest {
   }
 
   private Worker.Builder newWorker() {
-    return Worker.builder(WorkQueue.of(database.runtime()))
+    return Worker.builder(WorkQueue.of(DSL.using(database.runtime(), SQLDialect.POSTGRES)))
         .dispatcher(database.dispatcher())
         .concurrency(4)
         .register(Application.definition(SEND, this::execute));

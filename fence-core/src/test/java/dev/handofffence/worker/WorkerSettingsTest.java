@@ -1,5 +1,7 @@
 package dev.handofffence.worker;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -75,6 +77,6 @@ class WorkerSettingsTest {
     PGSimpleDataSource source = new PGSimpleDataSource();
     source.setUrl("jdbc:postgresql://127.0.0.1:1/unreachable");
     return Worker.builder(
-        WorkQueue.builder(source).storeId(UUID.randomUUID()).epoch(UUID.randomUUID()).build());
+        WorkQueue.builder(DSL.using(source, SQLDialect.POSTGRES)).storeId(UUID.randomUUID()).epoch(UUID.randomUUID()).build());
   }
 }

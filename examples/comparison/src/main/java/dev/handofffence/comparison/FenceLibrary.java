@@ -1,5 +1,7 @@
 package dev.handofffence.comparison;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
@@ -38,7 +40,7 @@ public final class FenceLibrary extends Library {
 
   public FenceLibrary(Shop shop) {
     super(shop);
-    queue = WorkQueue.builder(shop.pool()).listener(new HandoffListener(shop.provider())).build();
+    queue = WorkQueue.builder(DSL.using(shop.pool(), SQLDialect.POSTGRES)).listener(new HandoffListener(shop.provider())).build();
     operator = WorkOperator.of(shop.pool());
   }
 

@@ -1,5 +1,7 @@
 package dev.handofffence.internal.command;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
 import static dev.handofffence.internal.Internals.identityOf;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -180,7 +182,7 @@ class CommandLeaseTest {
 
   private Problem refusalOf(StoreIdentity identity, UUID work) {
     WorkQueue queue =
-        WorkQueue.builder(fixture.store.database.runtime())
+        WorkQueue.builder(DSL.using(fixture.store.database.runtime(), SQLDialect.POSTGRES))
             .storeId(identity.storeId())
             .epoch(identity.epoch())
             .build();

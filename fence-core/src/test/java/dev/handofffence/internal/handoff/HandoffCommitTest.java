@@ -145,8 +145,7 @@ class HandoffCommitTest {
   private static Attempted attempt(Callback callback, String... options) {
     DataSource proxied = proxied(options);
     return application.attempt(
-        WorkQueue.builder(application.store.database.runtime())
-            .transactions(new DefaultTransactionRunner(proxied))
+        WorkQueue.builder(application.store.database.runtime(), new DefaultTransactionRunner(proxied))
             .allowEndpoint(((PGSimpleDataSource) proxied).getUrl())
             .build(),
         Application.contract(ProviderSafety.MANUAL_RESOLUTION),

@@ -149,9 +149,7 @@ class HandoffTimeoutsTest {
   }
 
   private WorkQueue.Builder queue(boolean managedByJooq) {
-    return WorkQueue.builder(application.store.database.runtime())
-        .transactions(
-            managedByJooq
+    return WorkQueue.builder(application.store.database.runtime(), managedByJooq
                 ? session::transactionResult
                 : new DefaultTransactionRunner(new SingleConnectionDataSource(connection, true)));
   }

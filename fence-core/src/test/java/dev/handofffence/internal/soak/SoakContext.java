@@ -1,5 +1,7 @@
 package dev.handofffence.internal.soak;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static dev.handofffence.internal.Internals.identityOf;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -85,7 +87,7 @@ final class SoakContext implements AutoCloseable {
 
   WorkQueue queue() {
     var active = store;
-    return WorkQueue.builder(runtimePool).storeId(active.storeId()).epoch(active.epoch()).build();
+    return WorkQueue.builder(DSL.using(runtimePool, SQLDialect.POSTGRES)).storeId(active.storeId()).epoch(active.epoch()).build();
   }
 
   WorkOperator operator() {

@@ -75,8 +75,7 @@ final class SoakWorker {
     DataSource application = pool(source, CONCURRENCY);
     exhaustPeriodically(application);
     WorkQueue queue =
-        WorkQueue.builder(faults.withFaults(connections(DurableDatabase.RUNTIME)))
-            .transactions(transactions(application))
+        WorkQueue.builder(faults.withFaults(connections(DurableDatabase.RUNTIME)), transactions(application))
             .storeId(store.storeId())
             .epoch(store.epoch())
             .build();

@@ -1,5 +1,7 @@
 package dev.handofffence.internal.sql;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -113,7 +115,7 @@ class CostTest {
             pool -> {
               Worker.Builder worker = worker(pool);
               for (int i = 0; i < 20; i++) {
-                WorkQueue.of(pool)
+                WorkQueue.of(DSL.using(pool, SQLDialect.POSTGRES))
                     .scope(prefix + i)
                     .enqueueAndCommit(contract.request(prefix + i, ""));
                 assertThat(worker.runOnce(10, TIMEOUT).succeeded()).isOne();
@@ -228,7 +230,7 @@ class CostTest {
   }
 
   private Worker.Builder worker(DataSource pool) {
-    return Worker.builder(WorkQueue.of(pool))
+    return Worker.builder(WorkQueue.of(DSL.using(pool, SQLDialect.POSTGRES)))
         .register(Body.executor(contract, work -> WorkExit.succeeded("paid")));
   }
 

@@ -97,7 +97,7 @@ final class PlanWorkload {
     this.dispatcher = pool.apply(DurableDatabase.DISPATCHER);
     this.operator = WorkOperator.of(pool.apply(DurableDatabase.OPERATOR));
     this.store = WorkStore.of(pool.apply(DurableDatabase.OWNER)).roles(DurableDatabase.ROLES);
-    this.queue = WorkQueue.of(runtime);
+    this.queue = WorkQueue.of(DSL.using(runtime, SQLDialect.POSTGRES));
     // With an earlier failover, a few jobs can wait for a review while the others do not.
     database.execute(
         """
@@ -132,7 +132,7 @@ final class PlanWorkload {
 
     try (Connection tx = runtime.getConnection()) {
       tx.setAutoCommit(false);
-      WorkQueue joined = WorkQueue.of(runtime).in(tx);
+      WorkQueue joined = WorkQueue.of(DSL.using(runtime, SQLDialect.POSTGRES)).in(tx);
       joined.enqueue(CHARGE.request(key, ""));
       joined.enqueue(CHARGE.request(key, ""));
       joined.enqueue(CHARGE.request(newKey(), ""));
@@ -244,7 +244,7 @@ final class PlanWorkload {
           return WorkExit.retryBeforeEffect("refused");
         });
     enqueue();
-    Worker.builder(WorkQueue.builder(runtime).transactions(application::transactionResult).build())
+    Worker.builder(WorkQueue.builder(runtime, application::transactionResult).build())
         .dispatcher(dispatcher)
         .register(successfulExecutor())
         .runOnce(10, TIMEOUT);

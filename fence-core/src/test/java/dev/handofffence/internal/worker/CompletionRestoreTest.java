@@ -1,5 +1,7 @@
 package dev.handofffence.internal.worker;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static dev.handofffence.internal.Internals.identityOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -35,7 +37,7 @@ class CompletionRestoreTest {
 
   @Test
   void eventClaimedBeforeRestore_isNotDelivered() throws SQLException {
-    WorkQueue.of(database.runtime()).enqueueAndCommit(Store.request(contract));
+    WorkQueue.of(DSL.using(database.runtime(), SQLDialect.POSTGRES)).enqueueAndCommit(Store.request(contract));
     server.backUp();
     CompletionEvent stale = finishJobAndClaimEvent();
     server.restore();

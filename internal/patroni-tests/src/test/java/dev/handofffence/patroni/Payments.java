@@ -1,5 +1,7 @@
 package dev.handofffence.patroni;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.Evidence;
 import dev.handofffence.LookupDelay;
@@ -46,7 +48,7 @@ final class Payments {
   /** Runs the mortal worker. The arguments are the JDBC URL and the provider's port. */
   public static void main(String[] arguments) {
     Worker worker =
-        worker(WorkQueue.of(pool(arguments[0])), MORTAL, Integer.parseInt(arguments[1])).start();
+        worker(WorkQueue.of(DSL.using(pool(arguments[0]), SQLDialect.POSTGRES)), MORTAL, Integer.parseInt(arguments[1])).start();
     Runtime.getRuntime().addShutdownHook(new Thread(worker::close));
     Programs.pass(3_600);
   }

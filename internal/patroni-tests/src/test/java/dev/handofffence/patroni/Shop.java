@@ -92,7 +92,7 @@ final class Shop implements AutoCloseable {
     db = DSL.using(pool, SQLDialect.POSTGRES);
     db.execute("CREATE TABLE orders (id integer PRIMARY KEY, allowed boolean NOT NULL, paid text)");
     db.execute("CREATE TABLE probe ()");
-    queue = WorkQueue.of(pool);
+    queue = WorkQueue.of(DSL.using(pool, SQLDialect.POSTGRES));
     operator = WorkOperator.of(pool);
     open(alerts.metrics.watch(operator));
   }
@@ -104,7 +104,7 @@ final class Shop implements AutoCloseable {
 
   /** Starts a worker in this process. The metrics are those of the first one. */
   void startWorker(String url) {
-    WorkQueue own = WorkQueue.builder(open(Payments.pool(url))).listener(alerts.metrics).build();
+    WorkQueue own = WorkQueue.builder(DSL.using(open(Payments.pool(url)), SQLDialect.POSTGRES)).listener(alerts.metrics).build();
     Worker worker =
         open(
             Payments.worker(own, "survivor", provider.port())

@@ -1,5 +1,7 @@
 package dev.handofffence.cli;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.ProviderSafety;
@@ -39,7 +41,7 @@ class CliSecurityTest {
       "jdbc:postgresql://%s:%s/%s"
           .formatted(environment.get("PGHOST"), environment.get("PGPORT"), SHELL.database);
   private final String url = address + "?user=" + environment.get("PGUSER");
-  private final WorkQueue queue = WorkQueue.of(PostgresServer.shared().superuser(SHELL.database));
+  private final WorkQueue queue = WorkQueue.of(DSL.using(PostgresServer.shared().superuser(SHELL.database), SQLDialect.POSTGRES));
 
   @BeforeAll
   static void init() {
@@ -160,7 +162,7 @@ class CliSecurityTest {
   void controlCharactersInAContractName_doNotReachTheTerminal() {
     try (Shell shell = new Shell()) {
       shell.init();
-      WorkQueue.of(PostgresServer.shared().superuser(shell.database))
+      WorkQueue.of(DSL.using(PostgresServer.shared().superuser(shell.database), SQLDialect.POSTGRES))
           .enqueueAndCommit(CHARGE.request("order-1", "a note"));
       shell.sql("UPDATE durable.contract SET name = 'forged' || chr(27)");
       shell.sql("UPDATE durable.work SET contract_name = 'forged' || chr(27)");

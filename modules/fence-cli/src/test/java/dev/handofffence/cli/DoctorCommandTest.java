@@ -1,5 +1,7 @@
 package dev.handofffence.cli;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -161,7 +163,7 @@ class DoctorCommandTest {
     var contract =
         WorkContract.of("mail", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
             .idempotencyWindow(Duration.ofHours(24));
-    WorkQueue.of(PostgresServer.shared().superuser(SHELL.database))
+    WorkQueue.of(DSL.using(PostgresServer.shared().superuser(SHELL.database), SQLDialect.POSTGRES))
         .enqueueAndCommit(contract.request("mail-1", "a note"));
     assertThat(SHELL.fence("epoch", "rotate", "--reason", "restored").exit())
         .isEqualTo(ExitCode.OK);

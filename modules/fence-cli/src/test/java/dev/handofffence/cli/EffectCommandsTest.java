@@ -1,5 +1,7 @@
 package dev.handofffence.cli;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Effect;
@@ -45,7 +47,7 @@ class EffectCommandsTest {
 
   @BeforeEach
   void init() {
-    queue = WorkQueue.of(shell.dataSource());
+    queue = WorkQueue.of(DSL.using(shell.dataSource(), SQLDialect.POSTGRES));
   }
 
   @Test

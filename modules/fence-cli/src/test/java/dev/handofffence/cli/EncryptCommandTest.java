@@ -1,5 +1,7 @@
 package dev.handofffence.cli;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -57,7 +59,7 @@ class EncryptCommandTest {
     withKeys.putAll(
         Map.of("FENCE_DATA_KEYS", data.toString(), "FENCE_DIGEST_KEY", digest.toString()));
     DataSource database = shell.dataSource();
-    WorkQueue queue = WorkQueue.of(database);
+    WorkQueue queue = WorkQueue.of(DSL.using(database, SQLDialect.POSTGRES));
     UUID id = queue.enqueueAndCommit(CHARGE.request("order-1", "secret-payload")).workId();
     Worker.builder(queue)
         .register(

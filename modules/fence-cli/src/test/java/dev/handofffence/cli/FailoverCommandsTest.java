@@ -1,5 +1,7 @@
 package dev.handofffence.cli;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.ProviderSafety;
@@ -114,7 +116,7 @@ class FailoverCommandsTest {
     var charge =
         WorkContract.of(
             "charge", String.class, String.class, ProviderSafety.RECONCILE_BEFORE_RETRY);
-    WorkQueue.of(PostgresServer.shared().superuser(shell.database))
+    WorkQueue.of(DSL.using(PostgresServer.shared().superuser(shell.database), SQLDialect.POSTGRES))
         .enqueueAndCommit(charge.request(key, "10 EUR"));
   }
 

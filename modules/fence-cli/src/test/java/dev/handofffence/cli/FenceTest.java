@@ -1,5 +1,7 @@
 package dev.handofffence.cli;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static dev.handofffence.WorkExit.ambiguous;
 import static dev.handofffence.WorkExit.failedWithoutEffect;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -68,14 +70,14 @@ class FenceTest {
   }
 
   private static void enqueueAndRun(String key, String payload) {
-    WorkQueue queue = WorkQueue.of(SHELL.dataSource());
+    WorkQueue queue = WorkQueue.of(DSL.using(SHELL.dataSource(), SQLDialect.POSTGRES));
     queue.enqueueAndCommit(CHARGE.request(key, payload));
     Worker.builder(queue).register(new Charge().definition()).runOnce(10, Duration.ofMinutes(5));
   }
 
   @Test
   void keyInTwoScopes_requiresAScope() {
-    WorkQueue queue = WorkQueue.of(SHELL.dataSource());
+    WorkQueue queue = WorkQueue.of(DSL.using(SHELL.dataSource(), SQLDialect.POSTGRES));
     queue.scope("acme").enqueueAndCommit(CHARGE.request("order-9", "a note"));
     queue.scope("globex").enqueueAndCommit(CHARGE.request("order-9", "a note"));
 
@@ -92,7 +94,7 @@ class FenceTest {
 
   @Test
   void jobEnqueuedDuringTheConfirmationPrompt_isNotChanged() {
-    WorkQueue queue = WorkQueue.of(SHELL.dataSource()).scope("prompt");
+    WorkQueue queue = WorkQueue.of(DSL.using(SHELL.dataSource(), SQLDialect.POSTGRES)).scope("prompt");
     queue.enqueueAndCommit(CHARGE.request("previewed", "a note"));
     UnaryOperator<String> terminal =
         prompt -> {
@@ -113,7 +115,7 @@ class FenceTest {
 
   @Test
   void keyOfTwoContracts_requiresAContract() {
-    WorkQueue queue = WorkQueue.of(SHELL.dataSource()).scope("acme");
+    WorkQueue queue = WorkQueue.of(DSL.using(SHELL.dataSource(), SQLDialect.POSTGRES)).scope("acme");
     List<String> contracts = List.of("invoice", "receipt");
     for (String name : contracts) {
       queue.enqueueAndCommit(
@@ -152,7 +154,7 @@ class FenceTest {
 
   @Test
   void failingCallback_isListedExplainedAndRetried() {
-    WorkQueue queue = WorkQueue.of(SHELL.dataSource());
+    WorkQueue queue = WorkQueue.of(DSL.using(SHELL.dataSource(), SQLDialect.POSTGRES));
     queue.enqueueAndCommit(new Receipt().definition().contract().request("mail-1", "a note"));
     Worker.builder(queue).register(new Receipt().definition()).runOnce(10, Duration.ofMinutes(5));
 
@@ -168,7 +170,7 @@ class FenceTest {
 
   @Test
   void flowCommands_pauseExplainLimitAndResume() {
-    WorkQueue.of(SHELL.dataSource())
+    WorkQueue.of(DSL.using(SHELL.dataSource(), SQLDialect.POSTGRES))
         .enqueueAndCommit(
             WorkContract.of("sms", String.class, Void.class, ProviderSafety.IDEMPOTENT)
                 .request("sms-1", "hello"));
@@ -293,7 +295,7 @@ class FenceTest {
 
   @Test
   void scope_isDisabledOnlyAfterConfirmation() {
-    WorkQueue.of(SHELL.dataSource())
+    WorkQueue.of(DSL.using(SHELL.dataSource(), SQLDialect.POSTGRES))
         .scope("closing")
         .enqueueAndCommit(CHARGE.request("order-30", "a note"));
     String disable = "scopes disable closing --reason closed";
@@ -316,7 +318,7 @@ class FenceTest {
 
   @Test
   void scopes_areMarkedAsMovedOnlyAfterConfirmation() {
-    WorkQueue queue = WorkQueue.of(SHELL.dataSource());
+    WorkQueue queue = WorkQueue.of(DSL.using(SHELL.dataSource(), SQLDialect.POSTGRES));
     for (String scope : List.of("east", "west")) {
       queue.scope(scope).enqueueAndCommit(CHARGE.request("order-31", "a note"));
     }
@@ -482,7 +484,7 @@ class FenceTest {
   @Test
   void scheduleCommands_listPauseResumeAndDelete() {
     var contract = WorkContract.of("digest", String.class, Void.class, ProviderSafety.IDEMPOTENT);
-    WorkQueue.of(SHELL.dataSource())
+    WorkQueue.of(DSL.using(SHELL.dataSource(), SQLDialect.POSTGRES))
         .schedule(Schedule.every(Duration.ofDays(7), contract.request("weekly", "hello")));
     Function<String, Shell.Result> change =
         verb -> SHELL.fence("schedule", verb, "weekly", "--reason", "test");

@@ -1,5 +1,7 @@
 package dev.handofffence.cli;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -60,7 +62,7 @@ class ReconcileCommandTest {
 
   @BeforeEach
   void init() {
-    queue = WorkQueue.of(shell.dataSource());
+    queue = WorkQueue.of(DSL.using(shell.dataSource(), SQLDialect.POSTGRES));
     queue.enqueueAndCommit(
         CHARGE.request("café", "secret").description("secret").label("customer", "secret"));
     Worker.builder(queue)

@@ -1,5 +1,7 @@
 package dev.handofffence.cli;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.ProviderSafety;
@@ -48,6 +50,6 @@ class RunbookTest {
   }
 
   private WorkQueue queue() {
-    return WorkQueue.of(shell.dataSource());
+    return WorkQueue.of(DSL.using(shell.dataSource(), SQLDialect.POSTGRES));
   }
 }

@@ -1,5 +1,6 @@
 package dev.handofffence.cli;
 
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.ProviderSafety;
@@ -51,7 +52,7 @@ class StatsCommandTest {
   void stats_showsTheTrendAndListsErrorsBeforeDeclines() throws SQLException {
     shell.init();
     DataSource database = shell.dataSource();
-    WorkQueue queue = WorkQueue.of(database);
+    WorkQueue queue = WorkQueue.of(DSL.using(database, SQLDialect.POSTGRES));
     WorkContract<String, String> contract =
         WorkContract.of("charge-card", String.class, String.class, ProviderSafety.PROVIDER_KEYED)
             .idempotencyWindow(Duration.ofHours(24));

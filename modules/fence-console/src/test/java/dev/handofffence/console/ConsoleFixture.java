@@ -1,5 +1,7 @@
 package dev.handofffence.console;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static dev.handofffence.WorkExit.ambiguous;
 import static dev.handofffence.WorkExit.failedWithoutEffect;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -171,7 +173,7 @@ final class ConsoleFixture implements AutoCloseable {
   }
 
   WorkQueue queue() {
-    return WorkQueue.of(pooled ? reusable.superuserPool() : server.superuser(database));
+    return WorkQueue.of(DSL.using(pooled ? reusable.superuserPool() : server.superuser(database), SQLDialect.POSTGRES));
   }
 
   /** Runs up to ten of the contract's due jobs with an executor that returns the given exit. */
@@ -365,7 +367,7 @@ final class ConsoleFixture implements AutoCloseable {
 
   /** Inserts jobs that are suspended with the code {@code contract_unavailable}. */
   void insertSuspendedJobs(int count) {
-    WorkQueue.of(server.superuser(database)).enqueueAndCommit(CHARGE.request("sample", "a note"));
+    WorkQueue.of(DSL.using(server.superuser(database), SQLDialect.POSTGRES)).enqueueAndCommit(CHARGE.request("sample", "a note"));
     sql(
         """
         WITH sample AS (DELETE FROM durable.dispatch RETURNING *),

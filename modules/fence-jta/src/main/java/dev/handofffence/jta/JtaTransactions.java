@@ -15,8 +15,7 @@ import org.jooq.Configuration;
  * then commits or rolls back with the callback. Immutable and thread-safe.
  *
  * <pre>{@code
- * WorkQueue.builder(dataSource)
- *     .transactions(JtaTransactions.of(transactionManager, dataSource).jpa(entityManager))
+ * WorkQueue.builder(dataSource, JtaTransactions.of(transactionManager, dataSource).jpa(entityManager))
  *     .build();
  * }</pre>
  *

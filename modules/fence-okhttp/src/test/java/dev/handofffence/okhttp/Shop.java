@@ -22,7 +22,7 @@ final class Shop implements AutoCloseable {
 
   final DataSource database = reusable.superuserPool();
   final DSLContext db = DSL.using(database, SQLDialect.POSTGRES);
-  final WorkQueue queue = WorkQueue.of(database);
+  final WorkQueue queue = WorkQueue.of(DSL.using(database, SQLDialect.POSTGRES));
 
   /** Returns a JDBC URL with the credentials, for another process. */
   String url() {

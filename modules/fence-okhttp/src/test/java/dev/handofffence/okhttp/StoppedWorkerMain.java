@@ -1,5 +1,7 @@
 package dev.handofffence.okhttp;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.worker.Worker;
 import java.io.IOException;
@@ -36,7 +38,7 @@ final class StoppedWorkerMain {
           return stops;
         };
     Worker worker =
-        Worker.builder(WorkQueue.of(database))
+        Worker.builder(WorkQueue.of(DSL.using(database, SQLDialect.POSTGRES)))
             .name(NAME)
             .concurrency(20)
             .register(

@@ -105,9 +105,7 @@ class FenceAutoConfiguration {
       ObjectProvider<Encryption> keys,
       ObjectProvider<WorkListener> listeners) {
     WorkQueue.Builder queue =
-        WorkQueue.builder(fenceDatabase.source())
-            .transactions(
-                new SpringTransactions(
+        WorkQueue.builder(fenceDatabase.source(), new SpringTransactions(
                     fenceDatabase.source(),
                     SingletonSupplier.of(
                         () -> TransactionManagers.of(fenceDatabase.source(), managers)),

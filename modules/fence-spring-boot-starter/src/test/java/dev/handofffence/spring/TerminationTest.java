@@ -1,5 +1,7 @@
 package dev.handofffence.spring;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
@@ -123,7 +125,7 @@ class TerminationTest {
       provider.stop(0);
     }
     assertThat(
-            WorkQueue.of(PostgresServer.shared().superuser(database.name()))
+            WorkQueue.of(DSL.using(PostgresServer.shared().superuser(database.name()), SQLDialect.POSTGRES))
                 .find(Application.CONTRACT, "one")
                 .orElseThrow()
                 .state())

@@ -385,7 +385,7 @@ class TransactionPhasesTest {
             () -> context().getBean("manager", PlatformTransactionManager.class),
             () -> Optional.of(jooq));
     queue().enqueueAndCommit(contract.request("key", "a note"));
-    Worker.builder(WorkQueue.builder(source()).transactions(transactions).build())
+    Worker.builder(WorkQueue.builder(source(), transactions).build())
         .register(executor.definition())
         .runOnce(1, Duration.ofMinutes(5));
     return queue().find(contract, "key").map(Work::state);

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  *
  * <pre>{@code
  * WorkMetrics metrics = new WorkMetrics(registry);
- * WorkQueue queue = WorkQueue.builder(dataSource).listener(metrics).build();
+ * WorkQueue queue = WorkQueue.builder(db).listener(metrics).build();
  * Worker worker = Worker.builder(queue).register(executor).start();
  * metrics.watch(worker).watch(WorkOperator.of(dataSource));
  * }</pre>

@@ -8,7 +8,7 @@ import io.opentelemetry.api.OpenTelemetry;
  * the job's headers. This class is thread-safe.
  *
  * <pre>{@code
- * WorkQueue queue = WorkQueue.builder(dataSource).listener(WorkTraces.linked(telemetry)).build();
+ * WorkQueue queue = WorkQueue.builder(db).listener(WorkTraces.linked(telemetry)).build();
  * }</pre>
  */
 public sealed interface WorkTraces extends WorkListener permits DefaultWorkTraces {

@@ -11,7 +11,7 @@ record Fixture(TestDatabase database, WorkQueue queue, DSLContext dsl, StoreTime
   static Fixture of(TestDatabase database) {
     return new Fixture(
         database,
-        WorkQueue.of(database.application()),
+        WorkQueue.of(DSL.using(database.application(), SQLDialect.POSTGRES)),
         DSL.using(database.application(), SQLDialect.POSTGRES),
         new StoreTime(database.owner()));
   }

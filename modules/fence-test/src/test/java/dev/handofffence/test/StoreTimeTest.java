@@ -1,5 +1,7 @@
 package dev.handofffence.test;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
 import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -57,7 +59,7 @@ final class StoreTimeTest {
 
   @Test
   void advance_makesFinishedJobsOldEnoughToPurge(DataSource database) {
-    WorkQueue queue = WorkQueue.of(database);
+    WorkQueue queue = WorkQueue.of(DSL.using(database, SQLDialect.POSTGRES));
     TestWorker worker = TestWorker.on(queue, database).register(new Sender().definition());
     RetentionPolicy policy = RetentionPolicy.of(Duration.ofDays(30), Duration.ofDays(60));
     Supplier<RetentionResult> purge =
@@ -109,7 +111,7 @@ final class StoreTimeTest {
 
   @Test
   void advance_keepsEvidenceWithoutAJob(DataSource database, DSLContext db) {
-    WorkQueue queue = WorkQueue.of(database);
+    WorkQueue queue = WorkQueue.of(DSL.using(database, SQLDialect.POSTGRES));
     TestWorker worker = TestWorker.on(queue, database);
     worker.register(new TimesOut(CONTRACT).definition());
     queue.reportOutcome(CONTRACT, "mail-1", Evidence.applied("sent"));
@@ -122,7 +124,7 @@ final class StoreTimeTest {
 
   @Test
   void runDue_reviewsASuspendedJobAfterAFailover(DataSource database, DSLContext db) {
-    WorkQueue queue = WorkQueue.of(database);
+    WorkQueue queue = WorkQueue.of(DSL.using(database, SQLDialect.POSTGRES));
     TestWorker worker = TestWorker.on(queue, database);
     WorkContract<String, String> manual =
         WorkContract.of("send-letter", String.class, String.class, MANUAL_RESOLUTION);
@@ -141,7 +143,7 @@ final class StoreTimeTest {
   }
 
   private static void enqueueAndCancel(DataSource database, String key) {
-    WorkQueue queue = WorkQueue.of(database);
+    WorkQueue queue = WorkQueue.of(DSL.using(database, SQLDialect.POSTGRES));
     queue.enqueueAndCommit(CONTRACT.request(key, "hello"));
     assertThat(queue.cancel(CONTRACT, key)).isPresent();
   }

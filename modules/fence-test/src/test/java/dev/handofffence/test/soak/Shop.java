@@ -1,5 +1,7 @@
 package dev.handofffence.test.soak;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static dev.handofffence.ProviderSafety.IDEMPOTENT;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -85,7 +87,7 @@ final class Shop {
   // Connections
 
   WorkQueue connect(DataSource source) {
-    return WorkQueue.builder(source).encryption(keys).build();
+    return WorkQueue.builder(DSL.using(source, SQLDialect.POSTGRES)).encryption(keys).build();
   }
 
   /** Restarts the application, which then uses the active epoch and the newest key. */

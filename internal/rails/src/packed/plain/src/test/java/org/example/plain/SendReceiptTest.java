@@ -1,5 +1,7 @@
 package org.example.plain;
 
+import org.jooq.impl.DSL;
+import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.WorkQueue;
@@ -23,7 +25,7 @@ class SendReceiptTest {
   private final PostgresServer server = PostgresServer.shared();
   private final String name = server.createDatabase("plain", SendReceiptTest::deploy);
   private final DataSource database = server.superuser(name);
-  private final WorkQueue queue = WorkQueue.of(database);
+  private final WorkQueue queue = WorkQueue.of(DSL.using(database, SQLDialect.POSTGRES));
   private final List<String> sent = new ArrayList<>();
 
   private static void deploy(DataSource database) throws SQLException {
