@@ -1,7 +1,5 @@
 package shop;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import dev.handofffence.Handoff;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
@@ -22,6 +20,8 @@ import java.time.Instant;
 import java.util.Random;
 import javax.sql.DataSource;
 import org.jooq.DSLContext;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 
 /**
  * Generates demo data for the console by running a shop's jobs against simulated providers. Toward

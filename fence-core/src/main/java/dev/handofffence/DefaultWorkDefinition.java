@@ -12,6 +12,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import org.jooq.DSLContext;
+import org.jooq.Schema;
 import org.jspecify.annotations.Nullable;
 
 /** The implementation of {@link WorkDefinition}. */
@@ -23,20 +25,31 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
 
   /** What an attempt runs. */
   private sealed interface Body<P, R> {
-    WorkExecutor<P, R> executor();
+    WorkExecutor<P, R> executor(Options<P, R> options);
   }
 
   /** An executor that runs its own handoff. */
-  private record Custom<P, R>(WorkExecutor<P, R> executor) implements Body<P, R> {}
+  private record Custom<P, R>(WorkExecutor<P, R> own) implements Body<P, R> {
+    @Override
+    public WorkExecutor<P, R> executor(Options<P, R> options) {
+      return own;
+    }
+  }
 
   /** A handoff that the definition configures, and the call that follows it. */
   private record Managed<P, R>(
-      Function<WorkContext<P, R>, Handoff<Void, R>> handoff,
+      Authorization<P, R> authorization,
+      Function<Handoff<Void, R>, Handoff<Void, R>> settings,
       Function<Handoff<Void, R>, WorkExecutor<P, R>> call)
       implements Body<P, R> {
+
     @Override
-    public WorkExecutor<P, R> executor() {
-      return work -> call.apply(handoff.apply(work)).execute(work);
+    public WorkExecutor<P, R> executor(Options<P, R> options) {
+      return work -> {
+        Handoff<Void, R> handoff =
+            work.handOff(tx -> authorization.allows(options.forTenant(tx, work), work));
+        return call.apply(settings.apply(handoff)).execute(work);
+      };
     }
   }
 
@@ -49,6 +62,7 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
     LookupDelay lookupDelay = LookupDelay.unbounded();
     @Nullable WorkCompletionHandler<P, R> callback;
     @Nullable WorkBatchCompletionHandler<P, R> batchCallback;
+    @Nullable TenantSchemaSql tenantSchema;
     final List<UnaryOperator<WorkExecutor<P, R>>> decorators = new ArrayList<>();
 
     Options<P, R> copy() {
@@ -60,8 +74,13 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
       copy.lookupDelay = lookupDelay;
       copy.callback = callback;
       copy.batchCallback = batchCallback;
+      copy.tenantSchema = tenantSchema;
       copy.decorators.addAll(decorators);
       return copy;
+    }
+
+    DSLContext forTenant(DSLContext tx, Work<P, R> work) {
+      return tenantSchema == null ? tx : tenantSchema.select(tx, work.scope());
     }
   }
 
@@ -163,6 +182,21 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
   }
 
   @Override
+  public WorkDefinition<P, R> tenantSchema(
+      Schema template, Function<String, String> schemaOfScope) {
+    requireNonNull(template, "template");
+    requireNonNull(schemaOfScope, "schemaOfScope");
+    if (body instanceof Custom<P, R>) {
+      throw invalid(
+          "the executor of contract %s runs its own handoff, so it must select the tenant's schema itself"
+              .formatted(contract.name()));
+    } else if (options.tenantSchema != null) {
+      throw invalid("contract %s has two tenant schemas; remove one".formatted(contract.name()));
+    }
+    return with(copy -> copy.tenantSchema = new TenantSchemaSql(template.getName(), schemaOfScope));
+  }
+
+  @Override
   public WorkDefinition<P, R> wrap(UnaryOperator<WorkExecutor<P, R>> decorator) {
     requireNonNull(decorator, "decorator");
     return with(copy -> copy.decorators.add(decorator));
@@ -187,7 +221,7 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
           "contract %s is RECONCILE_BEFORE_RETRY, but its definition has no reconciler; add reconcile(..) or declare MANUAL_RESOLUTION"
               .formatted(contract.name()));
     }
-    WorkExecutor<P, R> executor = requireDeclared(body.executor());
+    WorkExecutor<P, R> executor = requireDeclared(body.executor(options));
     for (UnaryOperator<WorkExecutor<P, R>> decorator : options.decorators) {
       executor = requireDeclared(requireNonNull(decorator.apply(executor), "decorated executor"));
     }
@@ -230,12 +264,17 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
 
   @Override
   public Optional<WorkCompletionHandler<P, R>> completionHandler() {
-    return Optional.ofNullable(options.callback);
+    return Optional.ofNullable(options.callback)
+        .map(callback -> (tx, work) -> callback.onCompletion(options.forTenant(tx, work), work));
   }
 
   @Override
   public Optional<WorkBatchCompletionHandler<P, R>> batchCompletionHandler() {
-    return Optional.ofNullable(options.batchCallback);
+    // The jobs of a batch have the same scope.
+    return Optional.ofNullable(options.batchCallback)
+        .map(
+            callback ->
+                (tx, jobs) -> callback.onCompletionBatch(options.forTenant(tx, jobs.get(0)), jobs));
   }
 
   private WorkDefinition<P, R> with(Consumer<Options<P, R>> change) {
@@ -251,7 +290,9 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
               .formatted(contract.name(), name));
     }
     return new DefaultWorkDefinition<>(
-        contract, new Managed<>(managed.handoff().andThen(setting), managed.call()), options);
+        contract,
+        new Managed<>(managed.authorization(), managed.settings().andThen(setting), managed.call()),
+        options);
   }
 
   static final class DefaultAuthorizationStep<P, R> implements AuthorizationStep<P, R> {
@@ -311,8 +352,7 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
 
     private DefaultWorkDefinition<P, R> define(
         Function<Handoff<Void, R>, WorkExecutor<P, R>> call) {
-      Body<P, R> body =
-          new Managed<>(work -> work.handOff(tx -> authorization.allows(tx, work)), call);
+      Body<P, R> body = new Managed<>(authorization, Function.identity(), call);
       return new DefaultWorkDefinition<>(contract, body, new Options<>());
     }
   }

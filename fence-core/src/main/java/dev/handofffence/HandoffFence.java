@@ -46,7 +46,8 @@ import org.jooq.Configuration;
  * fence logs a warning about it.
  *
  * <p><b>Driver.</b> The fence requires pgjdbc in query mode {@code extended} or {@code
- * extendedForPrepared}. With {@code autosave} enabled, version 42.7.10 or later is required.
+ * extendedForPrepared}. {@code autosave=always} is refused, and {@code autosave=conservative}
+ * requires version 42.7.10 or later.
  *
  * <p><b>Cancellation.</b> Canceling the token passed to {@code execute} also cancels any statement
  * that the callback is running. If {@code execute} has not returned five seconds later, its
@@ -81,7 +82,7 @@ public interface HandoffFence {
    * @throws java.util.concurrent.CancellationException if the token is canceled before the fence
    *     has finished its checks
    * @throws HandoffViolationException if the callback swallowed an SQL error, or if it changed the
-   *     database role or a session setting; its writes are rolled back
+   *     database role, the access mode or a {@code durable.*} setting; its writes are rolled back
    * @throws HandoffCleanupException if the transaction state is unknown; roll back and close the
    *     connection
    * @throws org.jooq.exception.DataAccessException if one of the fence's statements fails; the
@@ -114,7 +115,7 @@ public interface HandoffFence {
    * @throws java.util.concurrent.CancellationException if the token is canceled before the fence
    *     has finished its checks
    * @throws HandoffViolationException if the callback swallowed an SQL error, or if it changed the
-   *     database role or a session setting; its writes are rolled back
+   *     database role, the access mode or a {@code durable.*} setting; its writes are rolled back
    * @throws HandoffCleanupException if the transaction state is unknown; roll back and close the
    *     connection
    * @throws org.jooq.exception.DataAccessException if one of the fence's statements fails; the

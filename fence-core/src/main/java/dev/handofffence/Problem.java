@@ -176,9 +176,9 @@ public enum Problem {
   CALLBACK_VIOLATION(
       "DUR126",
       "The handoff callback performed a forbidden operation.",
-      "The callback swallowed an SQL error, or changed the role or a session setting.",
+      "The callback swallowed an SQL error, or changed a setting that the fence relies on.",
       "Do not call the provider. Let SQL errors propagate from the callback, and do not "
-          + "change session settings."),
+          + "change the role, the access mode or a durable.* setting."),
   /** DUR127: The transaction state is unknown. */
   TRANSACTION_STATE_UNKNOWN(
       "DUR127",

@@ -1,6 +1,5 @@
 package dev.handofffence;
 
-import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -34,6 +33,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
@@ -175,7 +175,10 @@ class ApiFuzzTest {
 
   @Test
   void builders_rejectInvalidSettings() {
-    fuzz(WorkQueue.Builder.class, WorkQueue.builder(DSL.using(store.database.runtime(), SQLDialect.POSTGRES)), () -> {});
+    fuzz(
+        WorkQueue.Builder.class,
+        WorkQueue.builder(DSL.using(store.database.runtime(), SQLDialect.POSTGRES)),
+        () -> {});
     fuzz(Worker.Builder.class, store.builder(), () -> {});
   }
 

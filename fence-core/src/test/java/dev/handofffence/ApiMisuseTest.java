@@ -122,7 +122,9 @@ class ApiMisuseTest {
   void maxPayloadBytes_alsoLimitsResults(int limit, String event) {
     Attempted attempted =
         application.attempt(
-            WorkQueue.builder(DSL.using(application.store.database.runtime(), SQLDialect.POSTGRES)).maxPayloadBytes(limit).build(),
+            WorkQueue.builder(DSL.using(application.store.database.runtime(), SQLDialect.POSTGRES))
+                .maxPayloadBytes(limit)
+                .build(),
             Application.contract(ProviderSafety.MANUAL_RESOLUTION),
             work -> work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded("sent")));
 

@@ -1,7 +1,5 @@
 package dev.handofffence;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
@@ -42,7 +40,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.jooq.DSLContext;
+import org.jooq.SQLDialect;
 import org.jooq.exception.DataAccessException;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -173,7 +173,10 @@ class CallFailuresTest {
       }
       try (Worker worker =
           APPLICATION
-              .worker(WorkQueue.of(DSL.using(pool, SQLDialect.POSTGRES)), hanging.definition(), other.definition())
+              .worker(
+                  WorkQueue.of(DSL.using(pool, SQLDialect.POSTGRES)),
+                  hanging.definition(),
+                  other.definition())
               .stallThreshold(Duration.ofHours(1))
               .drainTimeout(Duration.ZERO)
               .start()) {

@@ -1,13 +1,13 @@
 package dev.handofffence;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.fixture.Application;
 import dev.handofffence.fixture.Application.Attempted;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -34,7 +34,10 @@ class DriverSettingsTest {
       pool.setDataSource(application.store.database.runtimeWith(setting));
       try (HikariDataSource runtime = new HikariDataSource(pool)) {
         for (int number = 0; number < JOBS; number++) {
-          assertIsSent(application, WorkQueue.of(DSL.using(runtime, SQLDialect.POSTGRES)), "order-" + number);
+          assertIsSent(
+              application,
+              WorkQueue.of(DSL.using(runtime, SQLDialect.POSTGRES)),
+              "order-" + number);
         }
       }
     }

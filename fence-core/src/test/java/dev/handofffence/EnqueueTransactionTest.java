@@ -318,6 +318,10 @@ class EnqueueTransactionTest {
 
   /** Returns a queue that expects the given store ID and epoch. */
   private WorkQueue pinnedQueue(UUID storeId, UUID epoch) {
-    return WorkQueue.builder(DSL.using(database.runtime(), SQLDialect.POSTGRES)).storeId(storeId).epoch(epoch).build().scope(SCOPE);
+    return WorkQueue.builder(DSL.using(database.runtime(), SQLDialect.POSTGRES))
+        .storeId(storeId)
+        .epoch(epoch)
+        .build()
+        .scope(SCOPE);
   }
 }

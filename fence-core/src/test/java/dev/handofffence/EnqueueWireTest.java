@@ -10,6 +10,7 @@ import java.sql.Connection;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -35,14 +36,18 @@ class EnqueueWireTest {
     fixture.close();
   }
 
+  @Tag("autosave")
+  @Test
+  void enqueue_takesOneRoundTripUnderAutosave() throws Exception {
+    enqueue_alwaysTakesOneRoundTrip("autosave=conservative");
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {
         "prepareThreshold=5",
         "prepareThreshold=0",
         "prepareThreshold=1",
-        "autosave=always",
-        "autosave=conservative",
         "defaultRowFetchSize=1",
         "preferQueryMode=extendedForPrepared",
         "binaryTransfer=false"

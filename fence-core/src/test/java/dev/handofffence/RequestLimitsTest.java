@@ -1,7 +1,5 @@
 package dev.handofffence;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static dev.handofffence.fixture.EnqueueFixture.SEND;
 import static dev.handofffence.fixture.EnqueueFixture.request;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -14,6 +12,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -185,7 +185,9 @@ class RequestLimitsTest {
   }
 
   private WorkQueue.Builder builder() {
-    return WorkQueue.builder(DSL.using(unreachable, SQLDialect.POSTGRES)).storeId(UUID.randomUUID()).epoch(UUID.randomUUID());
+    return WorkQueue.builder(DSL.using(unreachable, SQLDialect.POSTGRES))
+        .storeId(UUID.randomUUID())
+        .epoch(UUID.randomUUID());
   }
 
   private static RetryPolicy schedule(Duration... offsets) {

@@ -213,7 +213,9 @@ class SendCheckTest {
 
     APPLICATION
         .worker(
-            WorkQueue.builder(DSL.using(APPLICATION.store.runtime(), SQLDialect.POSTGRES)).listener(stall).build(),
+            WorkQueue.builder(DSL.using(APPLICATION.store.runtime(), SQLDialect.POSTGRES))
+                .listener(stall)
+                .build(),
             Application.definition(contract.sendTimeLimit(SHORT_LIMIT), body))
         .runOnce(1, Duration.ofMinutes(5));
 

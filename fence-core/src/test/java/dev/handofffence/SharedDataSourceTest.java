@@ -120,7 +120,8 @@ class SharedDataSourceTest {
       DataSource second = PostgresServer.actingAs(DurableDatabase.RUNTIME, first.superuser());
       assertThatThrownBy(() -> WorkStore.of(second).deploy())
           .hasMessageContaining("one store per database");
-      assertThatThrownBy(() -> WorkQueue.of(DSL.using(second, SQLDialect.POSTGRES))).hasMessageContaining("one store per database");
+      assertThatThrownBy(() -> WorkQueue.of(DSL.using(second, SQLDialect.POSTGRES)))
+          .hasMessageContaining("one store per database");
     }
   }
 

@@ -93,7 +93,8 @@ class SingleRoleTest {
     WorkContract<String, String> contract = Application.contract(ProviderSafety.IDEMPOTENT);
     try (DurableDatabase database = DurableDatabase.create();
         TestRole successor = TestRole.create(database, "")) {
-      WorkQueue.of(DSL.using(database.runtime(), SQLDialect.POSTGRES)).enqueueAndCommit(contract.request("order-1", "a note"));
+      WorkQueue.of(DSL.using(database.runtime(), SQLDialect.POSTGRES))
+          .enqueueAndCommit(contract.request("order-1", "a note"));
 
       database.execute(
           "REASSIGN OWNED BY %s TO %s".formatted(DurableDatabase.OWNER, successor.name()));

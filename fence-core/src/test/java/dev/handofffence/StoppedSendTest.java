@@ -1,7 +1,5 @@
 package dev.handofffence;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -17,7 +15,9 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jooq.Configuration;
+import org.jooq.SQLDialect;
 import org.jooq.TransactionalCallable;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -196,7 +196,9 @@ class StoppedSendTest {
           }
         };
     WorkQueue queue =
-        WorkQueue.builder(DSL.using(application.store.database.runtime(), SQLDialect.POSTGRES)).listener(listener).build();
+        WorkQueue.builder(DSL.using(application.store.database.runtime(), SQLDialect.POSTGRES))
+            .listener(listener)
+            .build();
     return application.worker(queue, Application.definition(ONE_ATTEMPT, body));
   }
 }

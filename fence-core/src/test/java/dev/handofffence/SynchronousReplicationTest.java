@@ -57,7 +57,8 @@ class SynchronousReplicationTest {
   private final WorkContract<String, String> contract =
       Store.testContract(ProviderSafety.MANUAL_RESOLUTION);
   private final String scope = Store.newScope();
-  private final WorkQueue queue = WorkQueue.of(DSL.using(DATABASE, SQLDialect.POSTGRES)).scope(scope);
+  private final WorkQueue queue =
+      WorkQueue.of(DSL.using(DATABASE, SQLDialect.POSTGRES)).scope(scope);
   private final List<UUID> sent = new CopyOnWriteArrayList<>();
 
   @BeforeAll

@@ -1,7 +1,5 @@
 package dev.handofffence;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
@@ -11,6 +9,8 @@ import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -50,7 +50,9 @@ class WorkListenerTest {
           }
         };
     WorkQueue queue =
-        WorkQueue.builder(DSL.using(APPLICATION.store.database.runtime(), SQLDialect.POSTGRES)).listener(listener).build();
+        WorkQueue.builder(DSL.using(APPLICATION.store.database.runtime(), SQLDialect.POSTGRES))
+            .listener(listener)
+            .build();
     WorkContract<String, String> contract = Application.contract(ProviderSafety.IDEMPOTENT);
     APPLICATION.store.enqueue(contract);
 

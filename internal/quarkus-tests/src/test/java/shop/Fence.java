@@ -12,6 +12,8 @@ import jakarta.inject.Singleton;
 import jakarta.persistence.EntityManager;
 import jakarta.transaction.TransactionManager;
 import javax.sql.DataSource;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 
 @Singleton
 class Fence {
@@ -20,8 +22,8 @@ class Fence {
   @Singleton
   WorkQueue queue(DataSource dataSource, TransactionManager manager, EntityManager entities) {
     WorkStore.of(dataSource).deploy();
-    return WorkQueue.builder(dataSource, JtaTransactions.of(manager, dataSource).jpa(entities))
-        .build();
+    var db = DSL.using(dataSource, SQLDialect.POSTGRES); // or your own DSLContext
+    return WorkQueue.builder(dataSource, JtaTransactions.of(manager, db).jpa(entities)).build();
   }
 
   @Produces

@@ -265,7 +265,8 @@ class QuarkusJtaTest {
   void newTransaction_commitsIndependentlyOfTheCallers() {
     run();
     QuarkusTransaction.begin();
-    JtaTransactions.of(manager, dataSource).inNewTransaction(tx -> credit(tx.dsl(), 1));
+    JtaTransactions.of(manager, DSL.using(dataSource, SQLDialect.POSTGRES))
+        .inNewTransaction(tx -> credit(tx.dsl(), 1));
     purchases.credit(id, 10);
     QuarkusTransaction.rollback();
 
@@ -278,7 +279,7 @@ class QuarkusJtaTest {
     plain.setUrl(setting("jdbc.url"));
     plain.setUser(setting("username"));
     plain.setPassword(setting("password"));
-    JtaTransactions runner = JtaTransactions.of(manager, plain);
+    JtaTransactions runner = JtaTransactions.of(manager, DSL.using(plain, SQLDialect.POSTGRES));
 
     assertThatThrownBy(() -> runner.inNewTransaction(tx -> calls.incrementAndGet()))
         .hasMessageContaining("does not enlist");
@@ -289,7 +290,8 @@ class QuarkusJtaTest {
 
   @Test
   void workerWithoutTheRunner_warnsAtStartup() {
-    assertThat(logOfAWorkerOn(WorkQueue.of(DSL.using(dataSource, SQLDialect.POSTGRES)))).contains("JTA is on the class path");
+    assertThat(logOfAWorkerOn(WorkQueue.of(DSL.using(dataSource, SQLDialect.POSTGRES))))
+        .contains("JTA is on the class path");
     assertThat(logOfAWorkerOn(queue)).doesNotContain("JTA");
   }
 

@@ -1,12 +1,12 @@
 package dev.handofffence.shop;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.worker.Worker;
 import javax.sql.DataSource;
 import org.flywaydb.core.Flyway;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 
 /** Sets up the shop's database and starts its worker. */
 final class Shop {

@@ -1,7 +1,5 @@
 package dev.handofffence.shop;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static dev.handofffence.shop.ShopDatabase.CUSTOMER_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,6 +8,8 @@ import dev.handofffence.worker.Worker;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.Test;
 
 /** Runs a worker with eight slots on a pool of ten connections. */

@@ -148,8 +148,7 @@ final class WorkerProcess implements AutoCloseable {
           pauseIfAt(Point.CHARGED, pausePoint);
           return reference;
         };
-    Worker.builder(
-            WorkQueue.builder(dataSource, new PausingRunner(db, pausePoint)).build())
+    Worker.builder(WorkQueue.builder(dataSource, new PausingRunner(db, pausePoint)).build())
         .register(
             new PausingExecutor(
                     new ChargeCard(provider),

@@ -1,7 +1,5 @@
 package dev.handofffence.crash;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static dev.handofffence.fixture.OperatorCommands.TICKET;
 import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
 import static dev.handofffence.fixture.OperatorCommands.jobFilter;
@@ -34,6 +32,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import javax.sql.DataSource;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 
 /**
  * A database and a simulated provider for tests that crash workers. The fixture tracks one job per
@@ -100,7 +100,8 @@ final class CrashFixture implements AutoCloseable {
       UUID epoch,
       ProviderClient provider,
       Breakpoints breakpoints) {
-    WorkQueue queue = WorkQueue.builder(DSL.using(runtime, SQLDialect.POSTGRES)).epoch(epoch).build();
+    WorkQueue queue =
+        WorkQueue.builder(DSL.using(runtime, SQLDialect.POSTGRES)).epoch(epoch).build();
     return Worker.builder(queue)
         .dispatcher(dispatcher)
         .concurrency(8)

@@ -76,7 +76,7 @@ class EveryProblemTest {
       case DEADLINE_PASSED -> fixture.enqueueAfterTheDeadline();
       case HANDOFF_MISSING -> fixture.successWithoutAHandoff();
       case HANDOFF_MISUSED -> fixture.secondHandoffOfAnAttempt();
-      case CALLBACK_VIOLATION -> fixture.callbackThatRuns("SET LOCAL search_path = elsewhere");
+      case CALLBACK_VIOLATION -> fixture.callbackThatRuns("SET TRANSACTION READ ONLY");
       case TRANSACTION_STATE_UNKNOWN -> fixture.callbackThatRuns("ROLLBACK");
       case HANDOFF_NOT_COMMITTED -> fixture.handoffThatIsRolledBack();
       case EFFECT_CONFIRMED -> fixture.fenceAfter("dispatch", "may_send = false");

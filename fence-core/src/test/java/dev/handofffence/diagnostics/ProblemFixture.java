@@ -1,7 +1,5 @@
 package dev.handofffence.diagnostics;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static dev.handofffence.fixture.OperatorCommands.TICKET;
 import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
 import static dev.handofffence.fixture.OperatorCommands.jobFilter;
@@ -56,6 +54,8 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.awaitility.Awaitility;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.ds.PGSimpleDataSource;
 
@@ -145,7 +145,9 @@ final class ProblemFixture implements AutoCloseable {
   }
 
   Problem enqueueInAnotherStore() {
-    var other = WorkQueue.builder(DSL.using(database.runtime(), SQLDialect.POSTGRES)).storeId(UUID.randomUUID());
+    var other =
+        WorkQueue.builder(DSL.using(database.runtime(), SQLDialect.POSTGRES))
+            .storeId(UUID.randomUUID());
     return thrownBy(() -> other.build().enqueueAndCommit(SEND.request("c", "a note")));
   }
 
@@ -502,7 +504,11 @@ final class ProblemFixture implements AutoCloseable {
     try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
       competitor.execute("LOCK TABLE durable.dispatch");
       Worker.Builder shortLockTimeout =
-          Worker.builder(WorkQueue.of(DSL.using(database.runtimeWith("options=-c lock_timeout=100ms"), SQLDialect.POSTGRES)))
+          Worker.builder(
+                  WorkQueue.of(
+                      DSL.using(
+                          database.runtimeWith("options=-c lock_timeout=100ms"),
+                          SQLDialect.POSTGRES)))
               .dispatcher(database.dispatcherWith("options=-c lock_timeout=100ms"))
               .register(Body.executor(SEND, sending()));
       return shortLockTimeout.runOnce(1, Duration.ofMinutes(5)).stoppedBy().orElseThrow();
@@ -567,7 +573,8 @@ final class ProblemFixture implements AutoCloseable {
 
   private Worker.Builder worker(WorkDefinition<?, ?> executor) {
     return Worker.builder(
-            WorkQueue.builder(DSL.using(database.pool(DurableDatabase.RUNTIME), SQLDialect.POSTGRES))
+            WorkQueue.builder(
+                    DSL.using(database.pool(DurableDatabase.RUNTIME), SQLDialect.POSTGRES))
                 .epoch(database.epoch())
                 .build())
         .dispatcher(database.pool(DurableDatabase.DISPATCHER))

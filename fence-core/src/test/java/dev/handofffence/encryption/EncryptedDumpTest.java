@@ -1,7 +1,5 @@
 package dev.handofffence.encryption;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -31,6 +29,8 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -70,7 +70,10 @@ class EncryptedDumpTest {
   @Test
   void dump_containsNoMarker_andEveryValueStaysReadable() throws Exception {
     WorkStore store = WorkStore.of(database).deploy();
-    WorkQueue queue = WorkQueue.builder(DSL.using(database, SQLDialect.POSTGRES)).encryption(keys.original()).build();
+    WorkQueue queue =
+        WorkQueue.builder(DSL.using(database, SQLDialect.POSTGRES))
+            .encryption(keys.original())
+            .build();
     writeMarkers(queue, "before");
     String fingerprints = sql("SELECT encode(fingerprint, 'hex') FROM durable.work");
     assertThat(markersIn(dump())).isEqualTo(MARKERS);
@@ -210,7 +213,11 @@ class EncryptedDumpTest {
         .encrypt(keys.original(), AuditInfo.reason("test").actor("olga"));
     sql("ALTER DATABASE postgres SET log_statement = 'all'");
 
-    writeMarkers(WorkQueue.builder(DSL.using(database, SQLDialect.POSTGRES)).encryption(keys.original()).build(), "after");
+    writeMarkers(
+        WorkQueue.builder(DSL.using(database, SQLDialect.POSTGRES))
+            .encryption(keys.original())
+            .build(),
+        "after");
 
     assertThat(server.log()).contains("after-resolved");
     assertThat(markersIn(server.log())).isEmpty();

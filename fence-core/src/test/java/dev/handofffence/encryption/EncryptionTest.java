@@ -1,7 +1,5 @@
 package dev.handofffence.encryption;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -43,6 +41,8 @@ import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -389,7 +389,9 @@ class EncryptionTest {
   }
 
   private WorkQueue queue(Encryption encryption) {
-    return WorkQueue.builder(DSL.using(store.runtime(), SQLDialect.POSTGRES)).encryption(encryption).build();
+    return WorkQueue.builder(DSL.using(store.runtime(), SQLDialect.POSTGRES))
+        .encryption(encryption)
+        .build();
   }
 
   private Worker.Builder worker(WorkQueue queue) {

@@ -1,7 +1,5 @@
 package dev.handofffence.encryption;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -22,6 +20,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -112,7 +112,9 @@ class KeyAgreementTest {
   }
 
   private WorkQueue queue(Encryption encryption) {
-    return WorkQueue.builder(DSL.using(store.runtime(), SQLDialect.POSTGRES)).encryption(encryption).build();
+    return WorkQueue.builder(DSL.using(store.runtime(), SQLDialect.POSTGRES))
+        .encryption(encryption)
+        .build();
   }
 
   private Worker start(String name, WorkQueue queue) {

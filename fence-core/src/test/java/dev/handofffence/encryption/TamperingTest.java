@@ -1,7 +1,5 @@
 package dev.handofffence.encryption;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -24,6 +22,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,7 +39,9 @@ class TamperingTest {
   @AutoClose private final Store store = new Store();
   private final Keys keys = new Keys();
   private final WorkQueue queue =
-      WorkQueue.builder(DSL.using(store.runtime(), SQLDialect.POSTGRES)).encryption(keys.original()).build();
+      WorkQueue.builder(DSL.using(store.runtime(), SQLDialect.POSTGRES))
+          .encryption(keys.original())
+          .build();
   private final WorkOperator operator = store.operator().encryption(keys.original());
   private final List<String> sent = new CopyOnWriteArrayList<>();
 
@@ -86,7 +88,10 @@ class TamperingTest {
 
     store.workStore().encrypt(keys.rotated(), AuditInfo.reason("test").actor("olga"));
 
-    WorkQueue rotated = WorkQueue.builder(DSL.using(store.runtime(), SQLDialect.POSTGRES)).encryption(keys.withoutOldKey()).build();
+    WorkQueue rotated =
+        WorkQueue.builder(DSL.using(store.runtime(), SQLDialect.POSTGRES))
+            .encryption(keys.withoutOldKey())
+            .build();
     assertThat(rotated.find(CHARGE, "order-1").orElseThrow().result()).contains("early");
   }
 
@@ -144,7 +149,10 @@ class TamperingTest {
           return WorkExit.succeeded("receipt");
         });
 
-    WorkQueue started = WorkQueue.builder(DSL.using(store.runtime(), SQLDialect.POSTGRES)).encryption(keys.original()).build();
+    WorkQueue started =
+        WorkQueue.builder(DSL.using(store.runtime(), SQLDialect.POSTGRES))
+            .encryption(keys.original())
+            .build();
     assertThat(started.find(CHARGE, "order-1").orElseThrow().result()).contains("receipt");
     encrypt();
     assertThat(started.find(CHARGE, "order-1").orElseThrow().result()).contains("receipt");

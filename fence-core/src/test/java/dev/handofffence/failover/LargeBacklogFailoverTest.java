@@ -1,7 +1,5 @@
 package dev.handofffence.failover;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -18,6 +16,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -113,7 +113,10 @@ class LargeBacklogFailoverTest {
                 }
                 return work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded("receipt"));
               });
-      Worker worker = Worker.builder(WorkQueue.of(DSL.using(pool, SQLDialect.POSTGRES))).register(executor).start();
+      Worker worker =
+          Worker.builder(WorkQueue.of(DSL.using(pool, SQLDialect.POSTGRES)))
+              .register(executor)
+              .start();
       try (worker) {
         CompletableFuture.allOf(newJob, sample).get(20, TimeUnit.MINUTES);
       }

@@ -1,7 +1,5 @@
 package dev.handofffence.failover;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static org.awaitility.Awaitility.await;
 
 import dev.handofffence.WorkQueue;
@@ -12,6 +10,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 
 /**

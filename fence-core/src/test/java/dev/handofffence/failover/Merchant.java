@@ -1,7 +1,5 @@
 package dev.handofffence.failover;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static dev.handofffence.ProviderSafety.IDEMPOTENT;
 import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
 import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
@@ -37,6 +35,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 
 /**
  * A test application that charges orders. It has one contract per provider safety and enqueues one

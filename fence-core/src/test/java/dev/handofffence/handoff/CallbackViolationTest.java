@@ -44,14 +44,11 @@ class CallbackViolationTest extends HandoffFixture {
         "SET LOCAL durable.scopes = '{7}'       | durable.scopes",
         "SET durable.scopes = '{7}'             | durable.scopes",
         "RESET durable.scopes                     | durable.scopes",
-        "SET LOCAL search_path = app                | search_path",
-        "SET search_path = app                      | search_path",
         "SET TRANSACTION READ ONLY                  | access mode",
         "ROLLBACK TO SAVEPOINT durable_cb           | savepoint",
       })
   void callbackThatChangesTheSession_isAViolationAndEverythingIsRestored(
       String sql, String expectedMessage) throws Exception {
-    String searchPath = caller.queryValue("SHOW search_path");
 
     assertThatThrownBy(() -> callFence((tx, token) -> record(tx, "violation") && run(tx, sql)))
         .isInstanceOf(HandoffViolationException.class)
@@ -59,11 +56,9 @@ class CallbackViolationTest extends HandoffFixture {
     assertAllLocked();
     assertSavepointsReleased();
     assertThat(caller.scopes()).isEmpty();
-    assertThat(caller.queryValue("SHOW search_path")).isEqualTo(searchPath);
     caller.commit();
     assertThat(application.isRecorded("violation")).isFalse();
     assertThat(caller.scopes()).isEmpty();
-    assertThat(caller.queryValue("SHOW search_path")).isEqualTo(searchPath);
   }
 
   @ParameterizedTest

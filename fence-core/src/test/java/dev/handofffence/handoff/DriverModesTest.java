@@ -1,16 +1,12 @@
 package dev.handofffence.handoff;
 
 import static dev.handofffence.fixture.ApplicationSchema.mark;
-import static dev.handofffence.fixture.ApplicationSchema.record;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.CancellationToken;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.RunningJob;
-import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -53,10 +49,9 @@ class DriverModesTest extends HandoffFixture {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "autosave=always",
         "autosave=conservative",
-        "autosave=always prepareThreshold=1",
-        "autosave=always cleanupSavepoints=true"
+        "autosave=conservative prepareThreshold=1",
+        "autosave=conservative cleanupSavepoints=true"
       })
   @Tag("slow")
   void everyOutcome_isTheSameUnderAutosave(String options) throws Exception {
@@ -76,29 +71,9 @@ class DriverModesTest extends HandoffFixture {
     }
   }
 
-  /** The driver rolls back only the failed statement, so the transaction can commit. */
-  @Tag("autosave")
-  @Test
-  void autosaveAlways_makesASwallowedErrorHarmless() throws Exception {
-    try (CallerSession session = CallerSession.open(database.runtimeWith("autosave=always"))) {
-      work.handOff(
-          session.connection(),
-          (tx, token) -> {
-            assertThatThrownBy(() -> session.execute("SELECT 1/0"))
-                .isInstanceOf(SQLException.class);
-            return record(tx, "harmless");
-          },
-          CancellationToken.none());
-      session.commit();
-    }
-    assertThat(application.isRecorded("harmless")).isTrue();
-  }
-
   private void assertEveryOutcome(CallerSession session, String prefix) throws Exception {
     for (CallOutcome outcome : CallOutcome.values()) {
-      if (outcome != CallOutcome.SWALLOWED_AN_ERROR || !prefix.contains("autosave=always")) {
-        assertOutcome(session, outcome, prefix + outcome);
-      }
+      assertOutcome(session, outcome, prefix + outcome);
     }
   }
 

@@ -1,7 +1,5 @@
 package dev.handofffence.handoff;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.HandoffViolationException;
@@ -24,7 +22,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jooq.DSLContext;
+import org.jooq.SQLDialect;
 import org.jooq.exception.DataAccessException;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -141,7 +141,6 @@ class EntryAgreementTest extends HandoffFixture {
       quoteCharacter = '"',
       value = {
         "SET LOCAL durable.scopes = '{1}' | changed the setting durable.scopes",
-        "SET LOCAL search_path = app      | changed the session's search_path",
         "SET TRANSACTION READ ONLY        | changed the transaction's access mode",
         "RESET ALL                        | changed the setting durable.scopes",
         "RESET durable.handoff            | rolled back to a savepoint",
@@ -187,17 +186,14 @@ class EntryAgreementTest extends HandoffFixture {
 
   @Tag("autosave")
   @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "autosave=always",
-        "autosave=conservative",
-        "autosave=always cleanupSavepoints=true"
-      })
+  @ValueSource(strings = {"autosave=conservative", "autosave=conservative cleanupSavepoints=true"})
   void autosave_changesNoDecision(String options) {
-    WorkQueue queue = WorkQueue.builder(DSL.using(database.runtimeWith(options.split(" ")), SQLDialect.POSTGRES)).build();
+    WorkQueue queue =
+        WorkQueue.builder(DSL.using(database.runtimeWith(options.split(" ")), SQLDialect.POSTGRES))
+            .build();
     work = RunningJob.create(database, queue);
 
-    assertThat(work.send(tx -> tx.execute("SET LOCAL search_path = app") >= 0))
+    assertThat(work.send(tx -> tx.execute("SET TRANSACTION READ ONLY") >= 0))
         .isEqualTo(WorkExit.retryBeforeEffect("handoff_failed"));
     assertThat(work.send(tx -> runOutOf("lease_expires_at", tx)))
         .isEqualTo(refusal(Problem.LEASE_EXPIRED));

@@ -65,7 +65,7 @@ class RoundTripTest extends HandoffFixture {
    */
   @Tag("autosave")
   @ParameterizedTest
-  @ValueSource(strings = {"autosave=always", "autosave=conservative"})
+  @ValueSource(strings = "autosave=conservative")
   void success_takesTwoRoundTripsUnderAutosave(String option) throws Exception {
     assertTwoRoundTrips(option);
   }

@@ -131,7 +131,7 @@ class UsageErrorTest extends HandoffFixture {
   @ParameterizedTest
   @ValueSource(strings = {"42.7.9", "42.6.2", "41.9.99", "unreadable"})
   void autosaveWithADriverThatBreaksSavepoints_isRefused(String version) throws Exception {
-    caller.connection().unwrap(PGConnection.class).setAutosave(AutoSave.ALWAYS);
+    caller.connection().unwrap(PGConnection.class).setAutosave(AutoSave.CONSERVATIVE);
     Connection old =
         stubbing(
             Connection.class,

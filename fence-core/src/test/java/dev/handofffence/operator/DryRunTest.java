@@ -1,7 +1,5 @@
 package dev.handofffence.operator;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Evidence;
@@ -16,6 +14,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -32,7 +32,8 @@ class DryRunTest {
           .idempotencyWindow(Duration.ofHours(24));
 
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
-  private final WorkQueue queue = WorkQueue.of(DSL.using(database.runtime(), SQLDialect.POSTGRES)).scope("shop");
+  private final WorkQueue queue =
+      WorkQueue.of(DSL.using(database.runtime(), SQLDialect.POSTGRES)).scope("shop");
   private final WorkOperator operator = WorkOperator.of(database.operator());
 
   @BeforeEach

@@ -1,6 +1,5 @@
 package dev.handofffence.schedule;
 
-import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
@@ -39,6 +38,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
@@ -428,7 +428,8 @@ class ScheduleTest {
       failOver();
     }
 
-    WorkQueue.of(DSL.using(store.database.runtime(), SQLDialect.POSTGRES)).schedule(dailyAnHourLater("new"));
+    WorkQueue.of(DSL.using(store.database.runtime(), SQLDialect.POSTGRES))
+        .schedule(dailyAnHourLater("new"));
     run();
     // Neither a retry, another failover nor an epoch rotation lets the jobs run or be reconciled.
     assertThat(store.operator().retry(WorkFilter.all(), AUDIT).changed()).isZero();

@@ -57,7 +57,9 @@ class MovedScopeTest {
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
   private final DataSource owner = database.owner();
   private final WorkOperator operator = WorkOperator.of(database.pool(DurableDatabase.OPERATOR));
-  private final WorkQueue queue = WorkQueue.of(DSL.using(database.pool(DurableDatabase.RUNTIME), SQLDialect.POSTGRES)).scope(SCOPE);
+  private final WorkQueue queue =
+      WorkQueue.of(DSL.using(database.pool(DurableDatabase.RUNTIME), SQLDialect.POSTGRES))
+          .scope(SCOPE);
   private final Tenants tenants = new Tenants();
 
   @Test

@@ -1,7 +1,5 @@
 package dev.handofffence.split;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static dev.handofffence.split.Tenants.SPLIT;
 import static dev.handofffence.split.Tenants.TIMEOUT;
 import static dev.handofffence.split.Tenants.assertRefused;
@@ -25,6 +23,8 @@ import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 
 /** The procedure in docs/scaling.md, judged by the provider's ledger. */
 final class SplitProcedure {
@@ -79,13 +79,19 @@ final class SplitProcedure {
               .isTrue();
           assertRefused(
               Problem.SCOPE_MOVED,
-              () -> WorkQueue.of(DSL.using(former, SQLDialect.POSTGRES)).scope(scope).enqueueAndCommit(request("succeeded")));
+              () ->
+                  WorkQueue.of(DSL.using(former, SQLDialect.POSTGRES))
+                      .scope(scope)
+                      .enqueueAndCommit(request("succeeded")));
           assertThat(
                   WorkStore.of(former).eraseScope(scope, AuditInfo.reason("split").actor("olga")))
               .isEqualTo(11);
           assertRefused(
               Problem.SCOPE_MOVED,
-              () -> WorkQueue.of(DSL.using(former, SQLDialect.POSTGRES)).scope(scope).enqueueAndCommit(request("succeeded")));
+              () ->
+                  WorkQueue.of(DSL.using(former, SQLDialect.POSTGRES))
+                      .scope(scope)
+                      .enqueueAndCommit(request("succeeded")));
           assertThat(WorkStore.of(former).check()).isEmpty();
           tenants.runOnce(former);
         });

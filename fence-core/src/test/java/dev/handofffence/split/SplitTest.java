@@ -1,7 +1,5 @@
 package dev.handofffence.split;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static dev.handofffence.split.Tenants.CHARGE;
 import static dev.handofffence.split.Tenants.SPLIT;
 import static dev.handofffence.split.Tenants.TIMEOUT;
@@ -26,6 +24,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import javax.sql.DataSource;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -102,7 +102,9 @@ class SplitTest {
 
   @Test
   void scopeMarkedOnBothCopies_losesNothing() {
-    WorkQueue.of(DSL.using(original, SQLDialect.POSTGRES)).scope("moves").enqueueAndCommit(request("order"));
+    WorkQueue.of(DSL.using(original, SQLDialect.POSTGRES))
+        .scope("moves")
+        .enqueueAndCommit(request("order"));
     DataSource copy = copy();
     assertThat(messages(WorkStore.of(original).compareWithCopy(copy)))
         .containsExactly("Both databases own scope moves, so both can send its jobs.");
@@ -134,7 +136,9 @@ class SplitTest {
 
     Schedule changed = Schedule.every(Duration.ofDays(200), CHARGE.request("invoice", "scheduled"));
     try (Worker worker = tenants.worker(copy).schedule(changed).start()) {
-      WorkQueue.of(DSL.using(copy, SQLDialect.POSTGRES)).scope("other").enqueueAndCommit(request("order"));
+      WorkQueue.of(DSL.using(copy, SQLDialect.POSTGRES))
+          .scope("other")
+          .enqueueAndCommit(request("order"));
       await()
           .atMost(TIMEOUT)
           .until(

@@ -1,7 +1,5 @@
 package dev.handofffence.store;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -22,6 +20,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -37,7 +37,8 @@ class ErasureTest {
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
   private final WorkStore store = WorkStore.of(database.pool(DurableDatabase.RETENTION));
   private final WorkQueue queue =
-      WorkQueue.of(DSL.using(database.pool(DurableDatabase.RUNTIME), SQLDialect.POSTGRES)).scope("acme");
+      WorkQueue.of(DSL.using(database.pool(DurableDatabase.RUNTIME), SQLDialect.POSTGRES))
+          .scope("acme");
   private final WorkOperator operator = WorkOperator.of(database.pool(DurableDatabase.OPERATOR));
 
   @Test

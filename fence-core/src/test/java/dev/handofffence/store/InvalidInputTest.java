@@ -1,7 +1,5 @@
 package dev.handofffence.store;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -24,7 +22,9 @@ import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
 import java.util.UUID;
 import javax.sql.DataSource;
+import org.jooq.SQLDialect;
 import org.jooq.exception.DataAccessException;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -225,7 +225,11 @@ class InvalidInputTest {
         database.queryValue("SELECT pg_terminate_backend(" + rows.getInt(1) + ", 5000)");
       }
 
-      assertThatThrownBy(() -> WorkQueue.of(DSL.using(database.runtime(), SQLDialect.POSTGRES)).in(caller).enqueue(request()))
+      assertThatThrownBy(
+              () ->
+                  WorkQueue.of(DSL.using(database.runtime(), SQLDialect.POSTGRES))
+                      .in(caller)
+                      .enqueue(request()))
           .isInstanceOf(FenceException.class)
           .hasMessageContaining("DUR103");
     }

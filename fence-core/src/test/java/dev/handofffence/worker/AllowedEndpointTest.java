@@ -1,7 +1,5 @@
 package dev.handofffence.worker;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -23,6 +21,8 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
 import javax.sql.DataSource;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -79,7 +79,8 @@ class AllowedEndpointTest {
   private static @Nullable Throwable handOff(DataSource application, String... allowed) {
     AtomicReference<@Nullable Throwable> thrown = new AtomicReference<>();
     WorkContract<String, String> contract = Store.testContract(ProviderSafety.IDEMPOTENT);
-    WorkQueue.Builder queue = WorkQueue.builder(DSL.using(store.database.runtime(), SQLDialect.POSTGRES));
+    WorkQueue.Builder queue =
+        WorkQueue.builder(DSL.using(store.database.runtime(), SQLDialect.POSTGRES));
     for (String url : allowed) {
       queue.allowEndpoint(url);
     }

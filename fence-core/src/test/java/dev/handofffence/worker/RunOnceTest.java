@@ -1,7 +1,5 @@
 package dev.handofffence.worker;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -31,6 +29,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -326,7 +326,9 @@ class RunOnceTest {
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("concurrency must be between 1 and 1,000, but was 0");
     assertThatThrownBy(
-            () -> WorkQueue.builder(DSL.using(store.database.runtime(), SQLDialect.POSTGRES)).allowEndpoint("http://localhost"))
+            () ->
+                WorkQueue.builder(DSL.using(store.database.runtime(), SQLDialect.POSTGRES))
+                    .allowEndpoint("http://localhost"))
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("PostgreSQL JDBC URL");
   }

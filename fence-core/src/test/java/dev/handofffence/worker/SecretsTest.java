@@ -1,7 +1,5 @@
 package dev.handofffence.worker;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static dev.handofffence.fixture.OperatorCommands.assertChangedOne;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -37,6 +35,8 @@ import java.util.concurrent.Executor;
 import javax.sql.DataSource;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.awaitility.Awaitility;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -157,7 +157,10 @@ class SecretsTest {
             values.add(event);
           }
         };
-    Worker.builder(WorkQueue.builder(DSL.using(database.runtime(), SQLDialect.POSTGRES)).listener(listener).build())
+    Worker.builder(
+            WorkQueue.builder(DSL.using(database.runtime(), SQLDialect.POSTGRES))
+                .listener(listener)
+                .build())
         .dispatcher(database.dispatcher())
         .register(
             Body.executor(
@@ -209,7 +212,9 @@ class SecretsTest {
     assertNoSecretInError(
         () -> WorkStore.of(database.owner()).rotateEpoch(AuditInfo.reason("hush").actor(tooLong)));
     assertNoSecretInError(
-        () -> WorkQueue.builder(DSL.using(database.runtime(), SQLDialect.POSTGRES)).allowEndpoint("jdbc:hush://hush:hush@hush"));
+        () ->
+            WorkQueue.builder(DSL.using(database.runtime(), SQLDialect.POSTGRES))
+                .allowEndpoint("jdbc:hush://hush:hush@hush"));
     assertNoSecretInError(() -> queue().enqueueAndCommit(request(contract(new FailingCodec()))));
   }
 

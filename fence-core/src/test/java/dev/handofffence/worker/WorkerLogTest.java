@@ -1,7 +1,5 @@
 package dev.handofffence.worker;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Encryption;
@@ -17,6 +15,8 @@ import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -92,7 +92,8 @@ class WorkerLogTest {
   @Test
   void keysThatAreNotInUse_makeTheStartupLineAWarning() {
     Encryption keys = new Keys().original();
-    WorkQueue queue = WorkQueue.builder(DSL.using(store.runtime(), SQLDialect.POSTGRES)).encryption(keys).build();
+    WorkQueue queue =
+        WorkQueue.builder(DSL.using(store.runtime(), SQLDialect.POSTGRES)).encryption(keys).build();
     Worker.Builder builder =
         Worker.builder(queue)
             .dispatcher(store.dispatcher())

@@ -1,7 +1,5 @@
 package dev.handofffence.worker;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,6 +10,8 @@ import dev.handofffence.fixture.Body;
 import java.time.Duration;
 import java.util.UUID;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.Test;
 import org.postgresql.ds.PGSimpleDataSource;
 
@@ -77,6 +77,9 @@ class WorkerSettingsTest {
     PGSimpleDataSource source = new PGSimpleDataSource();
     source.setUrl("jdbc:postgresql://127.0.0.1:1/unreachable");
     return Worker.builder(
-        WorkQueue.builder(DSL.using(source, SQLDialect.POSTGRES)).storeId(UUID.randomUUID()).epoch(UUID.randomUUID()).build());
+        WorkQueue.builder(DSL.using(source, SQLDialect.POSTGRES))
+            .storeId(UUID.randomUUID())
+            .epoch(UUID.randomUUID())
+            .build());
   }
 }

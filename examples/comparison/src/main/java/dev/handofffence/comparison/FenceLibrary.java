@@ -1,7 +1,5 @@
 package dev.handofffence.comparison;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
@@ -29,6 +27,8 @@ import java.util.EnumSet;
 import java.util.Objects;
 import java.util.Set;
 import org.jooq.DSLContext;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 
 /** The payment job on Handoff Fence. Each {@link Style} has its own contract. */
 public final class FenceLibrary extends Library {
@@ -40,7 +40,10 @@ public final class FenceLibrary extends Library {
 
   public FenceLibrary(Shop shop) {
     super(shop);
-    queue = WorkQueue.builder(DSL.using(shop.pool(), SQLDialect.POSTGRES)).listener(new HandoffListener(shop.provider())).build();
+    queue =
+        WorkQueue.builder(DSL.using(shop.pool(), SQLDialect.POSTGRES))
+            .listener(new HandoffListener(shop.provider()))
+            .build();
     operator = WorkOperator.of(shop.pool());
   }
 

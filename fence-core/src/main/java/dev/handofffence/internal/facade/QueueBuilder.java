@@ -27,6 +27,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import javax.sql.DataSource;
+import org.jooq.DSLContext;
 import org.jspecify.annotations.Nullable;
 
 /** The default {@link WorkQueue.Builder}. */
@@ -36,7 +37,7 @@ public final class QueueBuilder implements WorkQueue.Builder {
 
   private final DataSource database;
   private final Set<Endpoint> endpoints = new HashSet<>();
-  private TransactionRunner transactions;
+  private final TransactionRunner transactions;
   private int maxPayloadBytes = MEBIBYTE;
   private final List<WorkListener> listeners = new ArrayList<>();
   private ErrorRedactor redactor = Throwable::getMessage;
@@ -47,9 +48,14 @@ public final class QueueBuilder implements WorkQueue.Builder {
   private @Nullable Duration statementTimeout;
   private @Nullable Duration idleTimeout;
 
-  public QueueBuilder(DataSource database) {
-    this.database = Objects.requireNonNull(database, "database");
-    this.transactions = new DefaultTransactionRunner(database);
+  public QueueBuilder(DataSource pool, TransactionRunner transactions) {
+    this.database = Objects.requireNonNull(pool, "pool");
+    this.transactions = Objects.requireNonNull(transactions, "transactions");
+  }
+
+  public static QueueBuilder of(DSLContext db) {
+    DefaultTransactionRunner transactions = new DefaultTransactionRunner(db);
+    return new QueueBuilder(transactions.pool(), transactions);
   }
 
   @Override
@@ -61,12 +67,6 @@ public final class QueueBuilder implements WorkQueue.Builder {
   @Override
   public QueueBuilder encryption(Encryption keys) {
     this.encryption = Objects.requireNonNull(keys, "keys");
-    return this;
-  }
-
-  @Override
-  public QueueBuilder transactions(TransactionRunner transactions) {
-    this.transactions = Objects.requireNonNull(transactions, "transactions");
     return this;
   }
 

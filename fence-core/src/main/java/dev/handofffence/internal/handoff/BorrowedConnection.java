@@ -4,7 +4,6 @@ import dev.handofffence.HandoffCleanupException;
 import dev.handofffence.internal.jdbc.CallersTransaction;
 import dev.handofffence.internal.jdbc.StoreConnection;
 import dev.handofffence.internal.sql.SqlSession;
-import java.lang.module.ModuleDescriptor.Version;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.jooq.Configuration;
@@ -12,7 +11,6 @@ import org.jspecify.annotations.Nullable;
 import org.postgresql.PGConnection;
 import org.postgresql.core.BaseConnection;
 import org.postgresql.core.TransactionState;
-import org.postgresql.jdbc.AutoSave;
 
 /**
  * The connection of the transaction in which a fence call runs. The caller passes either a JDBC
@@ -20,12 +18,6 @@ import org.postgresql.jdbc.AutoSave;
  * configuration's {@code ConnectionProvider}; a connection that was passed directly is left open.
  */
 final class BorrowedConnection implements AutoCloseable {
-
-  /**
-   * The oldest pgjdbc version whose autosave option works with the fence. In older versions, that
-   * option breaks savepoints that were set with SQL.
-   */
-  private static final Version MIN_AUTOSAVE_DRIVER = Version.parse("42.7.10");
 
   private final @Nullable Configuration configuration;
   private final Connection connection;
@@ -99,10 +91,6 @@ final class BorrowedConnection implements AutoCloseable {
           !connection.isWrapperFor(BaseConnection.class),
           "the connection does not unwrap to a pgjdbc connection");
       rejectIf(
-          driverConnection().getAutosave() != AutoSave.NEVER
-              && !supportsAutosave(connection.getMetaData().getDriverVersion()),
-          "autosave requires pgjdbc 42.7.10 or later");
-      rejectIf(
           connection.unwrap(BaseConnection.class).getTransactionState() == TransactionState.FAILED,
           "an earlier error has aborted the transaction");
       rejectIf(!isPinned(), "the Configuration returns a different connection each time");
@@ -123,14 +111,6 @@ final class BorrowedConnection implements AutoCloseable {
     }
     throw new HandoffCleanupException(
         "The callback closed or replaced the connection, or turned autocommit on", null);
-  }
-
-  private static boolean supportsAutosave(String driverVersion) {
-    try {
-      return Version.parse(driverVersion).compareTo(MIN_AUTOSAVE_DRIVER) >= 0;
-    } catch (IllegalArgumentException unparsable) {
-      return false;
-    }
   }
 
   private static void rejectIf(boolean unusable, String detail) {

@@ -6,7 +6,6 @@ enum SessionChange {
   SCOPES_CHANGED("changed the setting durable.scopes"),
   ROLE_CHANGED("changed the session's role"),
   ROLE_CHANGED_OR_GRANT_MISSING("changed the session's role, or the role lacks a grant"),
-  SEARCH_PATH_CHANGED("changed the session's search_path"),
   ACCESS_MODE_CHANGED("changed the transaction's access mode"),
   SAVEPOINT_ROLLED_BACK("rolled back to a savepoint of the fence");
 

@@ -1,29 +1,53 @@
 package dev.handofffence.internal.jdbc;
 
 import dev.handofffence.TransactionRunner;
+import dev.handofffence.internal.validation.Arguments;
+import java.util.Objects;
 import javax.sql.DataSource;
 import org.jooq.Configuration;
 import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.TransactionalCallable;
-import org.jooq.impl.DefaultConfiguration;
+import org.jooq.impl.DataSourceConnectionProvider;
+import org.jooq.impl.DefaultTransactionProvider;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Runs jOOQ transactions on a data source, for applications that configure no runner of their own.
- * Unlike a transaction manager, this runner executes no application code at commit time. The fence
- * can therefore send the COMMIT in the same round trip as the checks that follow the handoff
- * callback.
- */
+/** Runs transactions of the application's {@code DSLContext}. */
 public final class DefaultTransactionRunner implements TransactionRunner {
 
   private static final Logger LOG = LoggerFactory.getLogger(DefaultTransactionRunner.class);
 
   private final DSLContext database;
 
-  public DefaultTransactionRunner(DataSource database) {
-    this.database = new DefaultConfiguration().set(database).set(SQLDialect.POSTGRES).dsl();
+  public DefaultTransactionRunner(DSLContext db) {
+    this.database = Objects.requireNonNull(db, "db");
+    if (db.family() != SQLDialect.POSTGRES) {
+      throw Arguments.invalid(
+          "the DSLContext has the dialect %s; use SQLDialect.POSTGRES".formatted(db.dialect()));
+    }
+  }
+
+  /**
+   * Returns the data source of the context. The library commits on its connections, so they must
+   * not belong to a transaction of the application.
+   */
+  public DataSource pool() {
+    if (database.configuration().connectionProvider()
+            instanceof DataSourceConnectionProvider provider
+        && !isTransactionAware(provider.dataSource().getClass())) {
+      return provider.dataSource();
+    }
+    throw Arguments.invalid(
+        "the DSLContext is bound to a connection or follows the current transaction, but the queue"
+            + " also needs connections of its own. Pass a context that was created from a pool, or use"
+            + " WorkQueue.builder(pool, db::transactionResult). With Spring Boot, inject the starter's WorkQueue.");
+  }
+
+  private static boolean isTransactionAware(Class<?> type) {
+    return type.getName()
+            .equals("org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy")
+        || (type.getSuperclass() != null && isTransactionAware(type.getSuperclass()));
   }
 
   /** Logs a warning if the application seems to use JTA but has configured no runner. */
@@ -33,7 +57,7 @@ public final class DefaultTransactionRunner implements TransactionRunner {
           "JTA is on the class path, but handoffs and completion callbacks run in plain JDBC"
               + " transactions. What they write through an EntityManager or a @Transactional"
               + " method commits separately, and can be repeated. Build the queue with"
-              + " transactions(JtaTransactions.of(...)) from fence-jta, or with another"
+              + " JtaTransactions from fence-jta, or with another"
               + " TransactionRunner. See docs/transactions.md.");
     }
   }
@@ -53,8 +77,10 @@ public final class DefaultTransactionRunner implements TransactionRunner {
     return database.transactionResult(body);
   }
 
+  /** A transaction listener or provider of the application could still write or veto. */
   @Override
   public boolean allowsEarlyCommit(Configuration transaction) {
-    return true;
+    return transaction.transactionListenerProviders().length == 0
+        && transaction.transactionProvider().getClass() == DefaultTransactionProvider.class;
   }
 }

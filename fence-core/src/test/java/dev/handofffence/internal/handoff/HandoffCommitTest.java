@@ -15,6 +15,8 @@ import dev.handofffence.testing.WireProxy;
 import java.sql.SQLException;
 import javax.sql.DataSource;
 import org.jooq.DSLContext;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -77,7 +79,7 @@ class HandoffCommitTest {
 
   @Tag("autosave")
   @ParameterizedTest
-  @ValueSource(strings = {"autosave=always", "autosave=conservative"})
+  @ValueSource(strings = "autosave=conservative")
   void handoff_takesTwoRoundTripsWithAutosave(String option) throws SQLException {
     assertFenceTakesTwoRoundTrips(option);
   }
@@ -145,7 +147,9 @@ class HandoffCommitTest {
   private static Attempted attempt(Callback callback, String... options) {
     DataSource proxied = proxied(options);
     return application.attempt(
-        WorkQueue.builder(application.store.database.runtime(), new DefaultTransactionRunner(proxied))
+        WorkQueue.builder(
+                application.store.database.runtime(),
+                new DefaultTransactionRunner(DSL.using(proxied, SQLDialect.POSTGRES)))
             .allowEndpoint(((PGSimpleDataSource) proxied).getUrl())
             .build(),
         Application.contract(ProviderSafety.MANUAL_RESOLUTION),

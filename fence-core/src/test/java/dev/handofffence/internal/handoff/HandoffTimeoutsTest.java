@@ -149,9 +149,12 @@ class HandoffTimeoutsTest {
   }
 
   private WorkQueue.Builder queue(boolean managedByJooq) {
-    return WorkQueue.builder(application.store.database.runtime(), managedByJooq
-                ? session::transactionResult
-                : new DefaultTransactionRunner(new SingleConnectionDataSource(connection, true)));
+    return WorkQueue.builder(
+        application.store.database.runtime(),
+        managedByJooq
+            ? session::transactionResult
+            : new DefaultTransactionRunner(
+                DSL.using(new SingleConnectionDataSource(connection, true), SQLDialect.POSTGRES)));
   }
 
   private static Attempted attempt(WorkQueue.Builder queue, Body<String, String> body) {

@@ -1,7 +1,5 @@
 package dev.handofffence.internal.soak;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static dev.handofffence.internal.Internals.identityOf;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -23,6 +21,8 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 
 /**
  * State shared by the soak test's threads: store, epoch, scopes and observations. Observations are
@@ -87,7 +87,10 @@ final class SoakContext implements AutoCloseable {
 
   WorkQueue queue() {
     var active = store;
-    return WorkQueue.builder(DSL.using(runtimePool, SQLDialect.POSTGRES)).storeId(active.storeId()).epoch(active.epoch()).build();
+    return WorkQueue.builder(DSL.using(runtimePool, SQLDialect.POSTGRES))
+        .storeId(active.storeId())
+        .epoch(active.epoch())
+        .build();
   }
 
   WorkOperator operator() {

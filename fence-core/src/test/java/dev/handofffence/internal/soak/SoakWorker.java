@@ -75,7 +75,8 @@ final class SoakWorker {
     DataSource application = pool(source, CONCURRENCY);
     exhaustPeriodically(application);
     WorkQueue queue =
-        WorkQueue.builder(faults.withFaults(connections(DurableDatabase.RUNTIME)), transactions(application))
+        WorkQueue.builder(
+                faults.withFaults(connections(DurableDatabase.RUNTIME)), transactions(application))
             .storeId(store.storeId())
             .epoch(store.epoch())
             .build();
@@ -99,7 +100,7 @@ final class SoakWorker {
    */
   private TransactionRunner transactions(DataSource application) {
     return seed % 2 == 0
-        ? new DefaultTransactionRunner(application)
+        ? new DefaultTransactionRunner(DSL.using(application, SQLDialect.POSTGRES))
         : DSL.using(application, SQLDialect.POSTGRES)::transactionResult;
   }
 

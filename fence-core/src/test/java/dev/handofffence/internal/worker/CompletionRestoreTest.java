@@ -1,7 +1,5 @@
 package dev.handofffence.internal.worker;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static dev.handofffence.internal.Internals.identityOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -18,6 +16,8 @@ import dev.handofffence.testing.PostgresServer;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -37,7 +37,8 @@ class CompletionRestoreTest {
 
   @Test
   void eventClaimedBeforeRestore_isNotDelivered() throws SQLException {
-    WorkQueue.of(DSL.using(database.runtime(), SQLDialect.POSTGRES)).enqueueAndCommit(Store.request(contract));
+    WorkQueue.of(DSL.using(database.runtime(), SQLDialect.POSTGRES))
+        .enqueueAndCommit(Store.request(contract));
     server.backUp();
     CompletionEvent stale = finishJobAndClaimEvent();
     server.restore();

@@ -74,7 +74,7 @@ enum Contender {
 
     Fence(Shop shop) {
       this.shop = shop;
-      this.queue = WorkQueue.of(DSL.using(shop.pool, SQLDialect.POSTGRES));
+      this.queue = WorkQueue.of(shop.db);
     }
 
     private WorkRequest<String, String> request(int order) {

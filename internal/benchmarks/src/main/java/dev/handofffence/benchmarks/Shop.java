@@ -34,7 +34,7 @@ final class Shop implements AutoCloseable {
   final DataSource pool;
   final Workload workload;
   final PlatformTransactionManager transactionManager;
-  private final DSLContext db;
+  final DSLContext db;
   private final DSLContext owner;
 
   /** On Citus, each statement names the customer, so that it runs on one data node. */

@@ -1,7 +1,5 @@
 package dev.handofffence.patroni;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.Evidence;
 import dev.handofffence.LookupDelay;
@@ -20,6 +18,8 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 
 /**
  * The application's contracts and workers. They have default settings, except that the provider
@@ -48,7 +48,11 @@ final class Payments {
   /** Runs the mortal worker. The arguments are the JDBC URL and the provider's port. */
   public static void main(String[] arguments) {
     Worker worker =
-        worker(WorkQueue.of(DSL.using(pool(arguments[0]), SQLDialect.POSTGRES)), MORTAL, Integer.parseInt(arguments[1])).start();
+        worker(
+                WorkQueue.of(DSL.using(pool(arguments[0]), SQLDialect.POSTGRES)),
+                MORTAL,
+                Integer.parseInt(arguments[1]))
+            .start();
     Runtime.getRuntime().addShutdownHook(new Thread(worker::close));
     Programs.pass(3_600);
   }

@@ -104,7 +104,10 @@ final class Shop implements AutoCloseable {
 
   /** Starts a worker in this process. The metrics are those of the first one. */
   void startWorker(String url) {
-    WorkQueue own = WorkQueue.builder(DSL.using(open(Payments.pool(url)), SQLDialect.POSTGRES)).listener(alerts.metrics).build();
+    WorkQueue own =
+        WorkQueue.builder(DSL.using(open(Payments.pool(url)), SQLDialect.POSTGRES))
+            .listener(alerts.metrics)
+            .build();
     Worker worker =
         open(
             Payments.worker(own, "survivor", provider.port())

@@ -1,7 +1,5 @@
 package dev.handofffence.cli;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.ProviderSafety;
@@ -18,6 +16,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -41,7 +41,9 @@ class CliSecurityTest {
       "jdbc:postgresql://%s:%s/%s"
           .formatted(environment.get("PGHOST"), environment.get("PGPORT"), SHELL.database);
   private final String url = address + "?user=" + environment.get("PGUSER");
-  private final WorkQueue queue = WorkQueue.of(DSL.using(PostgresServer.shared().superuser(SHELL.database), SQLDialect.POSTGRES));
+  private final WorkQueue queue =
+      WorkQueue.of(
+          DSL.using(PostgresServer.shared().superuser(SHELL.database), SQLDialect.POSTGRES));
 
   @BeforeAll
   static void init() {
@@ -162,7 +164,8 @@ class CliSecurityTest {
   void controlCharactersInAContractName_doNotReachTheTerminal() {
     try (Shell shell = new Shell()) {
       shell.init();
-      WorkQueue.of(DSL.using(PostgresServer.shared().superuser(shell.database), SQLDialect.POSTGRES))
+      WorkQueue.of(
+              DSL.using(PostgresServer.shared().superuser(shell.database), SQLDialect.POSTGRES))
           .enqueueAndCommit(CHARGE.request("order-1", "a note"));
       shell.sql("UPDATE durable.contract SET name = 'forged' || chr(27)");
       shell.sql("UPDATE durable.work SET contract_name = 'forged' || chr(27)");

@@ -1,7 +1,5 @@
 package dev.handofffence.cli;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Effect;
@@ -19,6 +17,8 @@ import dev.handofffence.WorkState;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.List;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;

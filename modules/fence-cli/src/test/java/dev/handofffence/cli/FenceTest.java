@@ -1,7 +1,5 @@
 package dev.handofffence.cli;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static dev.handofffence.WorkExit.ambiguous;
 import static dev.handofffence.WorkExit.failedWithoutEffect;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -30,6 +28,8 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.flywaydb.core.Flyway;
 import org.jooq.DSLContext;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -94,7 +94,8 @@ class FenceTest {
 
   @Test
   void jobEnqueuedDuringTheConfirmationPrompt_isNotChanged() {
-    WorkQueue queue = WorkQueue.of(DSL.using(SHELL.dataSource(), SQLDialect.POSTGRES)).scope("prompt");
+    WorkQueue queue =
+        WorkQueue.of(DSL.using(SHELL.dataSource(), SQLDialect.POSTGRES)).scope("prompt");
     queue.enqueueAndCommit(CHARGE.request("previewed", "a note"));
     UnaryOperator<String> terminal =
         prompt -> {
@@ -115,7 +116,8 @@ class FenceTest {
 
   @Test
   void keyOfTwoContracts_requiresAContract() {
-    WorkQueue queue = WorkQueue.of(DSL.using(SHELL.dataSource(), SQLDialect.POSTGRES)).scope("acme");
+    WorkQueue queue =
+        WorkQueue.of(DSL.using(SHELL.dataSource(), SQLDialect.POSTGRES)).scope("acme");
     List<String> contracts = List.of("invoice", "receipt");
     for (String name : contracts) {
       queue.enqueueAndCommit(

@@ -1,7 +1,5 @@
 package dev.handofffence.cli;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.ProviderSafety;
@@ -11,6 +9,8 @@ import dev.handofffence.WorkState;
 import java.sql.Connection;
 import java.sql.Statement;
 import java.util.List;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

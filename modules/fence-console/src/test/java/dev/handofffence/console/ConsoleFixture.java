@@ -1,7 +1,5 @@
 package dev.handofffence.console;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static dev.handofffence.WorkExit.ambiguous;
 import static dev.handofffence.WorkExit.failedWithoutEffect;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -45,6 +43,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import javax.sql.DataSource;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 
 /**
  * A test fixture that provides a store with restricted roles, a running console and an HTTP client.
@@ -173,7 +173,9 @@ final class ConsoleFixture implements AutoCloseable {
   }
 
   WorkQueue queue() {
-    return WorkQueue.of(DSL.using(pooled ? reusable.superuserPool() : server.superuser(database), SQLDialect.POSTGRES));
+    return WorkQueue.of(
+        DSL.using(
+            pooled ? reusable.superuserPool() : server.superuser(database), SQLDialect.POSTGRES));
   }
 
   /** Runs up to ten of the contract's due jobs with an executor that returns the given exit. */
@@ -367,7 +369,8 @@ final class ConsoleFixture implements AutoCloseable {
 
   /** Inserts jobs that are suspended with the code {@code contract_unavailable}. */
   void insertSuspendedJobs(int count) {
-    WorkQueue.of(DSL.using(server.superuser(database), SQLDialect.POSTGRES)).enqueueAndCommit(CHARGE.request("sample", "a note"));
+    WorkQueue.of(DSL.using(server.superuser(database), SQLDialect.POSTGRES))
+        .enqueueAndCommit(CHARGE.request("sample", "a note"));
     sql(
         """
         WITH sample AS (DELETE FROM durable.dispatch RETURNING *),

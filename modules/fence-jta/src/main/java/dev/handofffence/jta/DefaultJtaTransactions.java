@@ -21,11 +21,11 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jooq.Configuration;
 import org.jooq.ConnectionProvider;
+import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.TransactionalCallable;
 import org.jooq.exception.DataAccessException;
 import org.jooq.impl.DataSourceConnectionProvider;
-import org.jooq.impl.DefaultConfiguration;
 import org.jooq.impl.DefaultConnectionProvider;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.PGConnection;
@@ -34,6 +34,7 @@ import org.postgresql.PGConnection;
 final class DefaultJtaTransactions implements JtaTransactions {
 
   private final TransactionManager manager;
+  private final DSLContext db;
   private final DataSource database;
   private final List<EntityManager> persistenceContexts;
 
@@ -41,9 +42,17 @@ final class DefaultJtaTransactions implements JtaTransactions {
   private volatile boolean isEnlisting;
 
   DefaultJtaTransactions(
-      TransactionManager manager, DataSource database, List<EntityManager> persistenceContexts) {
+      TransactionManager manager, DSLContext db, List<EntityManager> persistenceContexts) {
     this.manager = Objects.requireNonNull(manager, "manager");
-    this.database = Objects.requireNonNull(database, "database");
+    this.db = Objects.requireNonNull(db, "db");
+    if (db.family() != SQLDialect.POSTGRES
+        || !(db.configuration().connectionProvider()
+            instanceof DataSourceConnectionProvider provider)) {
+      throw new FenceException(
+          Problem.INVALID_REQUEST,
+          "Create the DSLContext from the container's DataSource, with SQLDialect.POSTGRES.");
+    }
+    this.database = provider.dataSource();
     this.persistenceContexts = persistenceContexts;
   }
 
@@ -52,7 +61,7 @@ final class DefaultJtaTransactions implements JtaTransactions {
     Objects.requireNonNull(entityManager, "entityManager");
     return new DefaultJtaTransactions(
         manager,
-        database,
+        db,
         Stream.concat(persistenceContexts.stream(), Stream.of(entityManager)).toList());
   }
 
@@ -87,9 +96,15 @@ final class DefaultJtaTransactions implements JtaTransactions {
   }
 
   private <T> T runOrRollBack(TransactionalCallable<T> body) {
-    try (Connection connection = database.getConnection()) {
-      requireEnlisting();
-      return body.run(configuration(new DefaultConnectionProvider(connection)));
+    try {
+      ConnectionProvider connections = db.configuration().connectionProvider();
+      Connection connection = Objects.requireNonNull(connections.acquire());
+      try {
+        requireEnlisting();
+        return body.run(configuration(new DefaultConnectionProvider(connection)));
+      } finally {
+        connections.release(connection);
+      }
     } catch (RuntimeException | Error e) {
       rollBack(e);
       throw e;
@@ -156,10 +171,7 @@ final class DefaultJtaTransactions implements JtaTransactions {
     }
   }
 
-  private static Configuration configuration(ConnectionProvider connections) {
-    return new DefaultConfiguration()
-        .set(SQLDialect.POSTGRES)
-        .set(connections)
-        .set(new Savepoints());
+  private Configuration configuration(ConnectionProvider connections) {
+    return db.configuration().derive(new Savepoints()).derive(connections);
   }
 }

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import javax.sql.DataSource;
 import org.jooq.Configuration;
+import org.jooq.DSLContext;
 
 /**
  * Runs handoffs and completion callbacks in JTA transactions, and lets {@code enqueue} join the
@@ -15,7 +16,7 @@ import org.jooq.Configuration;
  * then commits or rolls back with the callback. Immutable and thread-safe.
  *
  * <pre>{@code
- * WorkQueue.builder(dataSource, JtaTransactions.of(transactionManager, dataSource).jpa(entityManager))
+ * WorkQueue.builder(dataSource, JtaTransactions.of(transactionManager, db).jpa(entityManager))
  *     .build();
  * }</pre>
  *
@@ -28,12 +29,15 @@ public sealed interface JtaTransactions extends TransactionRunner permits Defaul
    * Creates a runner. Opens no connection.
    *
    * @param manager the application's transaction manager
-   * @param database the queue's data source. It must enlist its connections in the current
-   *     transaction; otherwise, every enqueue, handoff and callback fails with DUR101.
-   * @return a runner for {@link dev.handofffence.WorkQueue.Builder#transactions}
+   * @param db the application's context, whose configuration callbacks receive. Its data source
+   *     must be the queue's, and must enlist its connections in the current transaction; otherwise,
+   *     every enqueue, handoff and callback fails with DUR101.
+   * @return a runner for {@link dev.handofffence.WorkQueue#builder(DataSource, TransactionRunner)}
+   * @throws FenceException DUR100 unless the context was created from a data source, with the
+   *     PostgreSQL dialect
    */
-  static JtaTransactions of(TransactionManager manager, DataSource database) {
-    return new DefaultJtaTransactions(manager, database, List.of());
+  static JtaTransactions of(TransactionManager manager, DSLContext db) {
+    return new DefaultJtaTransactions(manager, db, List.of());
   }
 
   /**

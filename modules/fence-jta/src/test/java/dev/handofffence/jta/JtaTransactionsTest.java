@@ -9,6 +9,9 @@ import dev.handofffence.Problem;
 import jakarta.transaction.Status;
 import jakarta.transaction.TransactionManager;
 import java.lang.reflect.Proxy;
+import org.jooq.SQLDialect;
+import org.jooq.conf.Settings;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -21,6 +24,13 @@ class JtaTransactionsTest {
   @ValueSource(ints = {Status.STATUS_NO_TRANSACTION, Status.STATUS_COMMITTED})
   void absentOrCommittedTransaction_isNotJoined(int status) {
     assertTrue(runnerWith(status).current().isEmpty());
+  }
+
+  @Test
+  void transaction_hasTheApplicationsSettings() {
+    assertEquals(
+        7,
+        runnerWith(Status.STATUS_MARKED_ROLLBACK).current().orElseThrow().settings().getMaxRows());
   }
 
   @Test
@@ -50,6 +60,8 @@ class JtaTransactionsTest {
             TransactionManager.class.getClassLoader(),
             new Class<?>[] {TransactionManager.class},
             (proxy, method, arguments) -> status);
-    return JtaTransactions.of((TransactionManager) manager, new PGSimpleDataSource());
+    return JtaTransactions.of(
+        (TransactionManager) manager,
+        DSL.using(new PGSimpleDataSource(), SQLDialect.POSTGRES, new Settings().withMaxRows(7)));
   }
 }

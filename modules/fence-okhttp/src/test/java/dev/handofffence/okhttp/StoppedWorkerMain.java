@@ -1,12 +1,12 @@
 package dev.handofffence.okhttp;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.worker.Worker;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** A worker process that stops each attempt at the point that its order is named after. */

@@ -15,10 +15,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import javax.sql.DataSource;
-import org.jooq.Configuration;
-import org.jooq.DSLContext;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -89,6 +88,13 @@ class FenceAutoConfiguration {
     return new SchemaDeployment(properties, fenceDatabase);
   }
 
+  @Bean
+  @ConditionalOnMissingBean(WorkQueue.class)
+  ApplicationJooq fenceJooq(
+      FenceProperties properties, Database fenceDatabase, ListableBeanFactory beans) {
+    return new ApplicationJooq(fenceDatabase.source(), properties.dslContext(), beans);
+  }
+
   /**
    * Creates the queue. The unused {@code fenceSchemaDeployment} parameter makes Spring migrate the
    * schema first.
@@ -100,16 +106,18 @@ class FenceAutoConfiguration {
       Database fenceDatabase,
       SchemaDeployment fenceSchemaDeployment,
       ObjectProvider<PlatformTransactionManager> managers,
-      ObjectProvider<DSLContext> jooq,
+      ApplicationJooq jooq,
       ObjectProvider<ErrorRedactor> redactor,
       ObjectProvider<Encryption> keys,
       ObjectProvider<WorkListener> listeners) {
     WorkQueue.Builder queue =
-        WorkQueue.builder(fenceDatabase.source(), new SpringTransactions(
-                    fenceDatabase.source(),
-                    SingletonSupplier.of(
-                        () -> TransactionManagers.of(fenceDatabase.source(), managers)),
-                    SingletonSupplier.of(() -> jooqConfiguration(jooq))));
+        WorkQueue.builder(
+            fenceDatabase.source(),
+            new SpringTransactions(
+                fenceDatabase.source(),
+                SingletonSupplier.of(
+                    () -> TransactionManagers.of(fenceDatabase.source(), managers)),
+                jooq::configuration));
     Optional.ofNullable(properties.storeId()).ifPresent(queue::storeId);
     Optional.ofNullable(properties.epoch()).ifPresent(queue::epoch);
     Optional.ofNullable(properties.handoff().lockTimeout()).ifPresent(queue::handoffLockTimeout);
@@ -120,11 +128,6 @@ class FenceAutoConfiguration {
     keys.ifAvailable(queue::encryption);
     listeners.orderedStream().forEach(queue::listener);
     return ExceptionTranslation.around(WorkQueue.class, queue.build());
-  }
-
-  /** Returns the application's jOOQ configuration, which also applies to handoffs. */
-  private static Optional<Configuration> jooqConfiguration(ObjectProvider<DSLContext> jooq) {
-    return Optional.ofNullable(jooq.getIfUnique()).map(DSLContext::configuration);
   }
 
   @Bean

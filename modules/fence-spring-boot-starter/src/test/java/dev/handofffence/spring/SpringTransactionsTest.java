@@ -10,7 +10,6 @@ import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.Id;
 import java.io.IOException;
 import java.util.Objects;
-import java.util.Optional;
 import javax.sql.DataSource;
 import org.hibernate.jpa.HibernatePersistenceProvider;
 import org.jooq.Configuration;
@@ -36,7 +35,7 @@ class SpringTransactionsTest {
   private final JpaTransactionManager manager = new JpaTransactionManager(entityManagerFactory);
   private final Configuration configuration = new DefaultConfiguration().set(SQLDialect.POSTGRES);
   private final SpringTransactions transactions =
-      new SpringTransactions(source, () -> manager, () -> Optional.of(configuration));
+      new SpringTransactions(source, () -> manager, () -> configuration);
 
   @Entity(name = "note")
   static class Note {

@@ -1,7 +1,5 @@
 package dev.handofffence.spring;
 
-import org.jooq.impl.DSL;
-import org.jooq.SQLDialect;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
@@ -28,6 +26,8 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Value;
@@ -125,7 +125,9 @@ class TerminationTest {
       provider.stop(0);
     }
     assertThat(
-            WorkQueue.of(DSL.using(PostgresServer.shared().superuser(database.name()), SQLDialect.POSTGRES))
+            WorkQueue.of(
+                    DSL.using(
+                        PostgresServer.shared().superuser(database.name()), SQLDialect.POSTGRES))
                 .find(Application.CONTRACT, "one")
                 .orElseThrow()
                 .state())

@@ -383,7 +383,7 @@ class TransactionPhasesTest {
         new SpringTransactions(
             source(),
             () -> context().getBean("manager", PlatformTransactionManager.class),
-            () -> Optional.of(jooq));
+            () -> jooq);
     queue().enqueueAndCommit(contract.request("key", "a note"));
     Worker.builder(WorkQueue.builder(source(), transactions).build())
         .register(executor.definition())

@@ -9,11 +9,8 @@ import org.jooq.impl.DSL;
 record Fixture(TestDatabase database, WorkQueue queue, DSLContext dsl, StoreTime storeTime) {
 
   static Fixture of(TestDatabase database) {
-    return new Fixture(
-        database,
-        WorkQueue.of(DSL.using(database.application(), SQLDialect.POSTGRES)),
-        DSL.using(database.application(), SQLDialect.POSTGRES),
-        new StoreTime(database.owner()));
+    DSLContext db = DSL.using(database.application(), SQLDialect.POSTGRES);
+    return new Fixture(database, WorkQueue.of(db), db, new StoreTime(database.owner()));
   }
 
   TestWorker newWorker() {

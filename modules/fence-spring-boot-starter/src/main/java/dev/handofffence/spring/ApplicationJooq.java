@@ -1,0 +1,116 @@
+package dev.handofffence.spring;
+
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import javax.sql.DataSource;
+import org.jooq.Configuration;
+import org.jooq.ConnectionProvider;
+import org.jooq.DSLContext;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+import org.jooq.impl.DataSourceConnectionProvider;
+import org.jooq.impl.DefaultConfiguration;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactoryUtils;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.util.function.SingletonSupplier;
+
+/**
+ * Chooses the jOOQ configuration that callbacks receive: the application's own for the queue's
+ * database, or a blank one if it has none. The choice is deferred until all beans exist, because a
+ * {@code DSLContext} may depend on the queue through the transaction manager.
+ */
+final class ApplicationJooq implements SmartInitializingSingleton {
+
+  private static final String FIX =
+      "Set fence.dsl-context to the name of the DSLContext bean that callbacks should use.";
+
+  private final DataSource database;
+  private final @Nullable String beanName;
+  private final ListableBeanFactory beans;
+  private final SingletonSupplier<Configuration> chosen =
+      SingletonSupplier.of(() -> choose().derive(SQLDialect.POSTGRES));
+
+  ApplicationJooq(DataSource database, @Nullable String beanName, ListableBeanFactory beans) {
+    this.database = database;
+    this.beanName = beanName;
+    this.beans = beans;
+  }
+
+  Configuration configuration() {
+    return chosen.obtain();
+  }
+
+  @Override
+  public void afterSingletonsInstantiated() {
+    configuration();
+  }
+
+  private Configuration choose() {
+    if (beanName != null) {
+      return beans.getBean(beanName, DSLContext.class).configuration();
+    }
+    DSLContext primary = beans.getBeanProvider(DSLContext.class).getIfUnique();
+    if (primary != null && usesDatabase("The primary DSLContext", primary.configuration())) {
+      return primary.configuration();
+    }
+    Map<String, Configuration> candidates = new TreeMap<>();
+    BeanFactoryUtils.beansOfTypeIncludingAncestors(beans, DSLContext.class)
+        .forEach((name, dsl) -> candidates.put(name, dsl.configuration()));
+    if (candidates.isEmpty()) {
+      candidates.putAll(BeanFactoryUtils.beansOfTypeIncludingAncestors(beans, Configuration.class));
+    }
+    candidates
+        .entrySet()
+        .removeIf(bean -> !usesDatabase("The bean '" + bean.getKey() + "'", bean.getValue()));
+    if (Set.copyOf(candidates.values()).size() > 1) {
+      throw new SetupException(
+          "The beans %s configure jOOQ for the queue's database, and none of them is primary."
+              .formatted(candidates.keySet()),
+          FIX);
+    }
+    return candidates.values().stream().findAny().orElseGet(DefaultConfiguration::new);
+  }
+
+  /** Another pool or a wrapper can lead to the same database, so the server is asked. */
+  private boolean usesDatabase(String bean, Configuration configuration) {
+    ConnectionProvider connections = configuration.connectionProvider();
+    if (connections instanceof DataSourceConnectionProvider provider
+        && target(provider.dataSource()).equals(target(database))) {
+      return true;
+    }
+    if (!Set.of(SQLDialect.POSTGRES, SQLDialect.DEFAULT).contains(configuration.family())) {
+      return false;
+    }
+    try {
+      return identity(connections).equals(identity(new DataSourceConnectionProvider(database)));
+    } catch (RuntimeException e) {
+      SetupException failure =
+          new SetupException(
+              bean + " cannot connect, so it is unknown whether it uses the queue's database.",
+              FIX);
+      failure.addSuppressed(e);
+      throw failure;
+    }
+  }
+
+  private static DataSource target(DataSource source) {
+    return source instanceof DelegatingDataSource proxy && proxy.getTargetDataSource() != null
+        ? target(proxy.getTargetDataSource())
+        : source;
+  }
+
+  private static Object identity(ConnectionProvider connections) {
+    DSLContext server = DSL.using(connections, SQLDialect.POSTGRES);
+    String product = server.connectionResult(c -> c.getMetaData().getDatabaseProductName());
+    return product.equals("PostgreSQL")
+        ? server
+            .fetchSingle(
+                "select current_database(), extract(epoch from pg_postmaster_start_time())")
+            .intoList()
+        : product;
+  }
+}
