@@ -13,7 +13,6 @@ select
         :scopes, :plain_scopes
       ) then 'SCOPES_CHANGED'
       when current_user <> :user then 'ROLE_CHANGED'
-      when pg_catalog.current_setting('search_path') <> :search_path then 'SEARCH_PATH_CHANGED'
       when pg_catalog.current_setting('transaction_read_only') <> 'off' then 'ACCESS_MODE_CHANGED'
       when coalesce(
         pg_catalog.current_setting('durable.handoff', true),
@@ -36,6 +35,14 @@ select
       ) = :scopes
     )
   ),
+  case
+    when pg_catalog.current_setting('search_path') = :search_path then ''
+    else pg_catalog.set_config(
+      'search_path',
+      :search_path,
+      (pg_catalog.set_config('search_path', null, true) <> :search_path)
+    )
+  end,
   pg_catalog.set_config('durable.handoff', :prior_marker, true),
   case
     when pg_catalog.current_setting('synchronous_commit') in (
@@ -78,7 +85,6 @@ select case
     :scopes, :plain_scopes
   ) then 'SCOPES_CHANGED'
   when current_user <> :user then 'ROLE_CHANGED'
-  when pg_catalog.current_setting('search_path') <> :search_path then 'SEARCH_PATH_CHANGED'
   when pg_catalog.current_setting('transaction_read_only') <> 'off' then 'ACCESS_MODE_CHANGED'
   when coalesce(
     pg_catalog.current_setting('durable.handoff', true),
@@ -210,7 +216,6 @@ select (
         :scopes, :plain_scopes
       ) then 'SCOPES_CHANGED'
       when current_user <> :user then 'ROLE_CHANGED'
-      when pg_catalog.current_setting('search_path') <> :search_path then 'SEARCH_PATH_CHANGED'
       when pg_catalog.current_setting('transaction_read_only') <> 'off' then 'ACCESS_MODE_CHANGED'
       when coalesce(
         pg_catalog.current_setting('durable.handoff', true),
@@ -235,6 +240,14 @@ select (
       ) = :scopes
     )
   ) is not null
+  and case
+    when pg_catalog.current_setting('search_path') = :search_path then ''
+    else pg_catalog.set_config(
+      'search_path',
+      :search_path,
+      (pg_catalog.set_config('search_path', null, true) <> :search_path)
+    )
+  end is not null
   and (case
     when pg_catalog.current_setting('synchronous_commit') in (
       'on', 'remote_apply'
