@@ -3,6 +3,7 @@ package dev.handofffence;
 import static dev.handofffence.internal.validation.Arguments.invalid;
 import static java.util.Objects.requireNonNull;
 
+import dev.handofffence.internal.jdbc.TenantSchemaSql;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.internal.validation.TimeoutMappings;
 import java.time.Duration;

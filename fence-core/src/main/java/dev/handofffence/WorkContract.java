@@ -1,6 +1,5 @@
 package dev.handofffence;
 
-
 import dev.handofffence.internal.codec.PayloadCodecs;
 import java.time.Duration;
 import java.util.Optional;

@@ -20,6 +20,7 @@ import dev.handofffence.Provider;
 import dev.handofffence.Schedule;
 import dev.handofffence.SendCheck;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.operator.AuditInfo;
@@ -80,6 +81,7 @@ class ArchitectureTest {
       withImplementations(
           WorkQueue.class,
           WorkContract.class,
+          WorkDefinition.class,
           SendCheck.class,
           Provider.class,
           FlowTarget.class,

@@ -79,7 +79,7 @@ class OrderingKeyTest {
   void otherKeysScopesAndUnorderedJobs_areNotBlocked() {
     queue.enqueueAndCommit(debit("first").delay(HOUR));
     queue.enqueueAndCommit(payout("second"));
-    queue.enqueueAndCommit(payout("other-key").orderingKey("account-2"));
+    queue.enqueueAndCommit(PAYOUT.request("other-key", "").orderingKey("account-2"));
     queue.scope("other").enqueueAndCommit(payout("other-scope"));
     queue.enqueueAndCommit(PAYOUT.request("unordered", ""));
     runAll();

@@ -1,10 +1,12 @@
 package dev.handofffence.store;
 
+import static dev.handofffence.fixture.EnqueueFixture.assertRejected;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.Evidence;
 import dev.handofffence.OutcomeStatus;
+import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
@@ -118,7 +120,8 @@ class TombstoneTest {
     }
     purgeAfter(Duration.ZERO);
     assertThat(queue.find(CHARGE, "order-1")).isEmpty();
-    assertThat(fixture.operator().details(conflict.work()).history()).isEmpty();
+    assertThat(fixture.store.history(conflict.work().workId())).isEqualTo("null");
+    assertRejected(Problem.WORK_NOT_FOUND, () -> fixture.operator().details(conflict.work()));
   }
 
   private void purgeAfter(Duration time) {

@@ -23,6 +23,9 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.flywaydb.core.Flyway;
 import org.flywaydb.database.postgresql.PostgreSQLDatabaseType;
+import org.jooq.DSLContext;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -108,7 +111,11 @@ class UnsuitableDependencyTest {
   }
 
   private Object create(Class<?> entryPoint) throws ReflectiveOperationException {
-    return entryPoint.getMethod("of", DataSource.class).invoke(null, database.owner());
+    return entryPoint.getName().equals(WorkQueue.class.getName())
+        ? entryPoint
+            .getMethod("of", DSLContext.class)
+            .invoke(null, DSL.using(database.owner(), SQLDialect.POSTGRES))
+        : entryPoint.getMethod("of", DataSource.class).invoke(null, database.owner());
   }
 
   private static String documentedMinimum(String name) throws IOException {

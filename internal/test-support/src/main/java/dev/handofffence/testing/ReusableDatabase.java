@@ -26,8 +26,12 @@ public final class ReusableDatabase {
 
   private static final int MAX_SPARE_DATABASES = 6;
 
-  /** Matches statements whose settings reach only new sessions. */
-  private static final Pattern SESSION_DEFAULTS = Pattern.compile("(?i)ALTER (ROLE|DATABASE)");
+  /**
+   * Matches changes that reach only new sessions: default settings, and replacements of built-in
+   * functions, which invalidate no plan.
+   */
+  private static final Pattern NEEDS_NEW_SESSIONS =
+      Pattern.compile("(?i)ALTER (ROLE|DATABASE)|REPLACE FUNCTION pg_catalog");
 
   /** Returns a script that restores the current rows and sequences. It invalidates no plan. */
   private static final String RESET_SCRIPT =
@@ -165,8 +169,9 @@ public final class ReusableDatabase {
   /** Runs SQL as the superuser. */
   public void execute(String sql) {
     asSuperuser(statement -> statement.execute(sql));
-    if (SESSION_DEFAULTS.matcher(sql).find()) {
-      sessions.closeSpare();
+    if (NEEDS_NEW_SESSIONS.matcher(sql).find()) {
+      sessions.replaceAll();
+      ReusableSessions.closeAll(superuserConnections);
     }
   }
 
@@ -266,7 +271,7 @@ public final class ReusableDatabase {
 
   private void drop() {
     sessions.closeSpare();
-    superuserConnections.forEach(ReusableSessions::close);
+    ReusableSessions.closeAll(superuserConnections);
     server.dropDatabase(name);
   }
 }

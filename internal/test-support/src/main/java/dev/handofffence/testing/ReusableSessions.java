@@ -115,11 +115,21 @@ final class ReusableSessions {
     return spareByRole.values().stream().mapToInt(Queue::size).sum();
   }
 
+  /** Makes the pools open new sessions. A borrowed session ends when it is returned. */
+  void replaceAll() {
+    closeSpare();
+    poolsByRole.values().stream()
+        .filter(HikariDataSource::isRunning)
+        .forEach(pool -> pool.getHikariPoolMXBean().softEvictConnections());
+  }
+
   void closeSpare() {
-    for (Queue<Connection> spare : spareByRole.values()) {
-      for (Connection session = spare.poll(); session != null; session = spare.poll()) {
-        close(session);
-      }
+    spareByRole.values().forEach(ReusableSessions::closeAll);
+  }
+
+  static void closeAll(Queue<Connection> sessions) {
+    for (Connection session = sessions.poll(); session != null; session = sessions.poll()) {
+      close(session);
     }
   }
 
@@ -136,7 +146,7 @@ final class ReusableSessions {
     }
   }
 
-  static void close(Connection connection) {
+  private static void close(Connection connection) {
     try {
       connection.close();
     } catch (SQLException e) {

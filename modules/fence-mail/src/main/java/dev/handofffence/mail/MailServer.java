@@ -1,6 +1,5 @@
 package dev.handofffence.mail;
 
-
 import dev.handofffence.FenceException;
 import dev.handofffence.Provider;
 import dev.handofffence.ProviderAdapter;

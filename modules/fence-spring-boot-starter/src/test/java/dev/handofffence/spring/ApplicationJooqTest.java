@@ -1,6 +1,7 @@
 package dev.handofffence.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
@@ -11,6 +12,7 @@ import dev.handofffence.spring.SmallContext.OneDatabase;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
@@ -19,9 +21,10 @@ import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.jooq.impl.DefaultDSLContext;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
-import org.springframework.boot.autoconfigure.AutoConfigurations;
-import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.core.env.MapPropertySource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.support.JdbcTransactionManager;
@@ -33,28 +36,37 @@ class ApplicationJooqTest {
   private static final DataSource UNREACHABLE = new DriverManagerDataSource("jdbc:nowhere");
 
   private final DataSource source = new OneDatabase().dataSource(DATABASE);
-  private ApplicationContextRunner runner =
-      new ApplicationContextRunner()
-          .withBean(DataSource.class, () -> source)
-          .withBean(JdbcTransactionManager.class, () -> new JdbcTransactionManager(source))
-          .withConfiguration(AutoConfigurations.of(FenceAutoConfiguration.class));
+
+  @AutoClose
+  private final AnnotationConfigApplicationContext context =
+      new AnnotationConfigApplicationContext();
 
   @Test
   void beansThatShareAConfiguration_areNotAmbiguous() {
     Configuration shared =
         add("shop", new TransactionAwareDataSourceProxy(source), SQLDialect.POSTGRES, false);
-    runner = runner.withBean("reporting", DSLContext.class, () -> new DefaultDSLContext(shared));
+    context.registerBean("reporting", DSLContext.class, () -> new DefaultDSLContext(shared));
 
     assertCallbacksGet("shop");
   }
 
   @Test
-  void twoConfigurationsForTheDatabase_stopStartupUntilOneIsNamed() {
+  void twoConfigurationsForTheDatabase_stopStartup() {
     add("shop", source, SQLDialect.POSTGRES, false);
     add("secondPool", new OneDatabase().dataSource(DATABASE), SQLDialect.POSTGRES, false);
 
     assertStartupFails("[secondPool, shop]");
-    runner = runner.withPropertyValues("fence.dsl-context=shop");
+  }
+
+  @Test
+  void namedBean_isChosen() {
+    add("reporting", source, SQLDialect.POSTGRES, true);
+    add("shop", source, SQLDialect.POSTGRES, false);
+    context
+        .getEnvironment()
+        .getPropertySources()
+        .addFirst(new MapPropertySource("test", Map.of("fence.dsl-context", "shop")));
+
     assertCallbacksGet("shop");
   }
 
@@ -92,12 +104,19 @@ class ApplicationJooqTest {
       String name, DataSource connections, SQLDialect dialect, boolean primary) {
     DSLContext dsl = DSL.using(connections, dialect);
     dsl.configuration().data("bean", name);
-    runner = runner.withBean(name, DSLContext.class, () -> dsl, bean -> bean.setPrimary(primary));
+    context.registerBean(name, DSLContext.class, () -> dsl, bean -> bean.setPrimary(primary));
     return dsl.configuration();
   }
 
   private void assertStartupFails(String message) {
-    runner.run(context -> assertThat(context).getFailure().hasMessageContaining(message));
+    assertThatThrownBy(this::start).hasMessageContaining(message);
+  }
+
+  private void start() {
+    context.registerBean(DataSource.class, () -> source);
+    context.registerBean(JdbcTransactionManager.class, () -> new JdbcTransactionManager(source));
+    context.register(FenceAutoConfiguration.class);
+    context.refresh();
   }
 
   private void assertCallbacksGet(String bean) {
@@ -111,12 +130,10 @@ class ApplicationJooqTest {
             .send(work -> WorkExit.succeeded("pong"))
             .onCompletion((tx, work) -> received.add(tx));
 
-    runner.run(
-        context -> {
-          WorkQueue queue = context.getBean(WorkQueue.class);
-          queue.enqueueAndCommit(contract.request("key", "ping"));
-          Worker.builder(queue).register(definition).runOnce(10, Duration.ofMinutes(5));
-        });
+    start();
+    WorkQueue queue = context.getBean(WorkQueue.class);
+    queue.enqueueAndCommit(contract.request("key", "ping"));
+    Worker.builder(queue).register(definition).runOnce(10, Duration.ofMinutes(5));
 
     assertThat(received).extracting(DSLContext::dialect).containsOnly(SQLDialect.POSTGRES);
     assertThat(received)

@@ -1,6 +1,5 @@
 package dev.handofffence.stripe;
 
-
 import dev.handofffence.FenceException;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;

@@ -1,7 +1,13 @@
-package dev.handofffence;
+package dev.handofffence.internal.jdbc;
 
+import static dev.handofffence.internal.sql.Columns.named;
 import static dev.handofffence.internal.validation.Arguments.invalid;
+import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.resultQuery;
 
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Statement;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -10,33 +16,42 @@ import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jooq.DSLContext;
+import org.jooq.Param;
 import org.jooq.conf.MappedSchema;
 import org.jooq.conf.RenderMapping;
 import org.jooq.conf.Settings;
 import org.jooq.conf.SettingsTools;
+import org.jooq.impl.SQLDataType;
 
 /**
  * Puts a tenant's schema in the place of a template schema, for one callback. Generated tables name
  * their schema, so they need a render mapping, while plain SQL needs the search path.
  */
-record TenantSchemaSql(String template, Function<String, String> schemaOfScope) {
+public record TenantSchemaSql(String template, Function<String, String> schemaOfScope) {
 
   /** PostgreSQL truncates longer names, so two tenants could get the same schema. */
   private static final int MAX_NAME_BYTES = 63;
 
+  private static final Param<String> TEMPLATE = param("template", SQLDataType.VARCHAR);
+  private static final Param<String> TENANT = param("tenant", SQLDataType.VARCHAR);
+
   /** Returns no row for a missing or forbidden schema, which a search path would silently skip. */
-  private static final String SET_SEARCH_PATH =
-      """
+  private static final Statement SET_SEARCH_PATH =
+      Statement.ofRows(
+          resultQuery(
+                  """
       select pg_catalog.set_config('search_path', (
           select pg_catalog.string_agg(pg_catalog.quote_ident(entry), ', ' order by place)
-          from pg_catalog.unnest(nspname || pg_catalog.array_remove(pg_catalog.current_schemas(false), ?::name))
+          from pg_catalog.unnest(nspname || pg_catalog.array_remove(pg_catalog.current_schemas(false), {0}::name))
             with ordinality as path (entry, place)), true)
       from pg_catalog.pg_namespace
-      where nspname = ?::name and pg_catalog.has_schema_privilege(oid, 'USAGE')
-      """;
+      where nspname = {1}::name and pg_catalog.has_schema_privilege(oid, 'USAGE')
+      """,
+                  TEMPLATE, TENANT)
+              .coerce(named("search_path", SQLDataType.VARCHAR)));
 
   /** Changes the transaction's search path, and returns a context that maps the template. */
-  DSLContext select(DSLContext tx, String scope) {
+  public DSLContext select(DSLContext tx, String scope) {
     String schema = schemaOfScope.apply(scope);
     if (schema == null
         || schema.getBytes(StandardCharsets.UTF_8).length > MAX_NAME_BYTES
@@ -48,13 +63,8 @@ record TenantSchemaSql(String template, Function<String, String> schemaOfScope) 
   }
 
   private boolean setSearchPath(Connection connection, String schema) throws SQLException {
-    try (var statement = connection.prepareStatement(SET_SEARCH_PATH)) {
-      statement.setString(1, template);
-      statement.setString(2, schema);
-      try (var rows = statement.executeQuery()) {
-        return rows.next();
-      }
-    }
+    Binds binds = new Binds().set(TEMPLATE, template).set(TENANT, schema);
+    return !RoundTrip.query(connection, SET_SEARCH_PATH, binds).isEmpty();
   }
 
   /** Keeps the application's other mappings, including those of the template's tables. */
