@@ -156,7 +156,7 @@ class WorkDefinitionTest {
         define(PROVIDER_KEYED)
             .authorize((tx, work) -> false)
             .send(work -> WorkExit.succeeded("ch_1"))
-            .wrap(next -> next::execute)
+            .wrap(next -> work -> next.execute(work))
             .ifDenied(WorkExit.failedWithoutEffect("revoked"));
 
     assertThat(run(definition).code()).contains("revoked");
@@ -194,7 +194,7 @@ class WorkDefinitionTest {
     var decorator =
         define(PROVIDER_KEYED).execute(work -> WorkExit.ambiguous("lost")).wrap(next -> executor);
 
-    for (var definition : List.of(body, body.wrap(next -> next::execute), decorator)) {
+    for (var definition : List.of(body, body.wrap(next -> work -> next.execute(work)), decorator)) {
       assertInvalid(() -> store.builder().register(definition), "would never run");
     }
   }

@@ -4,6 +4,7 @@ import static dev.handofffence.CancellationToken.none;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
 
 import dev.handofffence.CancellationSource;
 import dev.handofffence.HandoffCallback;
@@ -15,6 +16,7 @@ import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.RunningJob;
 import dev.handofffence.fixture.Waits;
 import java.sql.Connection;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import org.jooq.Configuration;
@@ -171,10 +173,11 @@ class SpecifiedCallsTest extends SpecificationFixture {
   }
 
   /** A nested call throws while the fence is bound, and is refused afterward. */
-  private void awaitUnboundFence(Configuration tx) throws InterruptedException {
-    while (catchThrowable(() -> executeIn(tx)) instanceof IllegalStateException) {
-      Thread.sleep(5);
-    }
+  private void awaitUnboundFence(Configuration tx) {
+    await()
+        .pollInSameThread()
+        .atMost(Duration.ofMinutes(5))
+        .until(() -> !(catchThrowable(() -> executeIn(tx)) instanceof IllegalStateException));
   }
 
   @Test

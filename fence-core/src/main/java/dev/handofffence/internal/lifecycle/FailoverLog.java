@@ -18,8 +18,8 @@ record FailoverLog(int failoverNo, List<Failover> failovers) {
    * A recorded failover, restore or epoch rotation.
    *
    * @param lostAfter the start of the loss interval, which ends at {@code detectedAt}
-   * @param sendsIntact whether it is known to have lost no claim
-   * @param lossless whether an operator has confirmed that it lost no commit
+   * @param hasIntactSends whether it is known to have lost no claim
+   * @param isLossless whether an operator has confirmed that it lost no commit
    */
   record Failover(
       int id,

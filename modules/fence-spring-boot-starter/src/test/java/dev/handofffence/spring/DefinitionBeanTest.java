@@ -59,7 +59,7 @@ class DefinitionBeanTest {
   static class Decorated {
     @Bean
     WorkDefinition<String, String> charge(WorkExecutor<String, String> executor) {
-      return WorkDefinition.of(CHARGE).execute(executor::execute);
+      return WorkDefinition.of(CHARGE).execute(work -> executor.execute(work));
     }
   }
 

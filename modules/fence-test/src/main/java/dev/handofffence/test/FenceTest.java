@@ -19,7 +19,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  * class ChargeCardTest {
  *   &#64;Test
  *   void chargesOnce(TestWorker worker) {
- *     worker.register(executor).verifyFailureModes(request, bank);
+ *     worker.register(definition).verifyFailureModes(request, bank);
  *   }
  * }
  * </pre>
