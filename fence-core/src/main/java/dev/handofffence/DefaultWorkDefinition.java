@@ -57,7 +57,7 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
   /** The optional settings and their defaults. Only {@link #with} modifies them, on a new copy. */
   private static final class Options<P, R> {
     @Nullable ProviderAdapter<P, R> adapter;
-    Function<String, Optional<String>> account = scope -> Optional.empty();
+    @Nullable Function<String, Optional<String>> account;
     @Nullable WorkReconciler<P, R> reconciler;
     boolean hasOwnReconciler;
     LookupDelay lookupDelay = LookupDelay.unbounded();
@@ -178,6 +178,10 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
       throw invalid(
           "contract %s takes its account from its adapter; remove account(..)"
               .formatted(contract.name()));
+    } else if (options.account != null) {
+      throw invalid(
+          "contract %s has two accounts; combine them into one function"
+              .formatted(contract.name()));
     }
     return with(copy -> copy.account = account);
   }
@@ -250,7 +254,7 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
 
   @Override
   public Optional<String> accountOf(String scope) {
-    return options.account.apply(scope);
+    return options.account == null ? Optional.empty() : options.account.apply(scope);
   }
 
   @Override

@@ -131,7 +131,8 @@ public sealed interface WorkDefinition<P, R> permits DefaultWorkDefinition {
    * @param account maps a scope to the account's ID, 1 to 200 characters from {@code A-Z a-z 0-9 .
    *     _ : -}, or to empty if the scope has none
    * @return a copy with this setting
-   * @throws FenceException DUR100 if the definition has an adapter, which names the account itself
+   * @throws FenceException DUR100 if this method was already called, or if the definition has an
+   *     adapter, which names the account itself
    */
   WorkDefinition<P, R> account(Function<String, Optional<String>> account);
 

@@ -145,6 +145,17 @@ class ChainsTest {
   }
 
   @Test
+  void definition_keepsItsAccount() {
+    var definition =
+        WorkDefinition.of(CONTRACT)
+            .alwaysAuthorized()
+            .send(work -> WorkExit.succeeded("paid"))
+            .account(Optional::of);
+
+    assertRefused("two accounts", () -> definition.account(scope -> Optional.empty()));
+  }
+
+  @Test
   void schedule_keepsItsFormerName() {
     assertRefused(
         "renamedFrom", () -> Schedule.every(DAY, REQUEST).renamedFrom("a").renamedFrom("b"));
