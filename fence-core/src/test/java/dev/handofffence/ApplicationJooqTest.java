@@ -20,6 +20,8 @@ import org.jooq.TransactionListener;
 import org.jooq.conf.MappedSchema;
 import org.jooq.conf.MappedTable;
 import org.jooq.conf.RenderMapping;
+import org.jooq.conf.RenderNameCase;
+import org.jooq.conf.RenderQuotedNames;
 import org.jooq.conf.Settings;
 import org.jooq.impl.DSL;
 import org.jooq.impl.ThreadLocalTransactionProvider;
@@ -41,12 +43,13 @@ class ApplicationJooqTest {
       """
       CREATE SCHEMA tenant_a;
       CREATE SCHEMA "tenant_B";
+      CREATE SCHEMA "tenant_A";
       CREATE SCHEMA tenant_forbidden;
       CREATE TABLE public.customer AS SELECT 'pat' AS name, false AS paid;
       CREATE TABLE tenant_a.customer AS SELECT 'ann' AS name, false AS paid;
       CREATE TABLE tenant_a.client AS SELECT 'cy' AS name, false AS paid;
       CREATE TABLE "tenant_B".customer AS SELECT 'bob' AS name, false AS paid;
-      GRANT USAGE ON SCHEMA tenant_a, "tenant_B" TO PUBLIC;
+      GRANT USAGE ON SCHEMA tenant_a, "tenant_A", "tenant_B" TO PUBLIC;
       GRANT ALL ON ALL TABLES IN SCHEMA public, tenant_a, "tenant_B" TO PUBLIC
       """;
 
@@ -115,6 +118,20 @@ class ApplicationJooqTest {
         "a");
 
     assertChargedAndPaid("cy");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"NEVER, AS_IS", "NEVER, UPPER", "EXPLICIT_DEFAULT_UNQUOTED, AS_IS", "ALWAYS, LOWER"})
+  void nameStyle_neverSelectsAnotherTenant(RenderQuotedNames quotes, RenderNameCase nameCase) {
+    Settings settings = new Settings().withRenderQuotedNames(quotes).withRenderNameCase(nameCase);
+
+    run(
+        WorkQueue.of(db.configuration().derive(settings).dsl()),
+        perTenant(definition(CUSTOMER, false)),
+        "a",
+        "A");
+
+    assertChargedAndPaid("ann");
   }
 
   @Test

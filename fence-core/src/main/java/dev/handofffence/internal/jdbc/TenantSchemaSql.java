@@ -2,6 +2,7 @@ package dev.handofffence.internal.jdbc;
 
 import static dev.handofffence.internal.sql.Columns.named;
 import static dev.handofffence.internal.validation.Arguments.invalid;
+import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.resultQuery;
 
@@ -12,8 +13,10 @@ import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jooq.DSLContext;
 import org.jooq.Param;
@@ -31,6 +34,8 @@ public record TenantSchemaSql(String template, Function<String, String> schemaOf
 
   /** PostgreSQL truncates longer names, so two tenants could get the same schema. */
   private static final int MAX_NAME_BYTES = 63;
+
+  private static final Pattern UNQUOTED_NAME = Pattern.compile("[A-Za-z_][A-Za-z0-9_$]*");
 
   private static final Param<String> TEMPLATE = param("template", SQLDataType.VARCHAR);
   private static final Param<String> TENANT = param("tenant", SQLDataType.VARCHAR);
@@ -59,7 +64,22 @@ public record TenantSchemaSql(String template, Function<String, String> schemaOf
       throw invalid(
           "the tenant schema of the job's scope does not exist, or the runtime role lacks USAGE on it");
     }
+    if (!rendersExactly(tx, schema)) {
+      throw invalid(
+          "the jOOQ settings would change the name of the tenant schema; use the default renderQuotedNames and renderNameCase");
+    }
     return tx.configuration().derive(mapTo(schema, tx.settings())).dsl();
+  }
+
+  /** A name that loses its quotes or its case could select the schema of another tenant. */
+  private static boolean rendersExactly(DSLContext tx, String schema) {
+    if (Boolean.FALSE.equals(tx.settings().isRenderSchema())) {
+      return true;
+    }
+    String rendered = tx.render(name(schema));
+    return UNQUOTED_NAME.matcher(rendered).matches()
+        ? rendered.toLowerCase(Locale.ROOT).equals(schema)
+        : rendered.equals('"' + schema.replace("\"", "\"\"") + '"');
   }
 
   private boolean setSearchPath(Connection connection, String schema) throws SQLException {
