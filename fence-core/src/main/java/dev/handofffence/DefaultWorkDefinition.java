@@ -48,7 +48,8 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
     public WorkExecutor<P, R> executor(Options<P, R> options) {
       return work -> {
         Handoff<Void, R> handoff =
-            work.handOff(tx -> authorization.allows(options.forTenant(tx, work), work));
+            work.handOff(
+                tx -> options.inTenantSchema(tx, work, own -> authorization.allows(own, work)));
         return call.apply(settings.apply(handoff)).execute(work);
       };
     }
@@ -80,8 +81,9 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
       return copy;
     }
 
-    DSLContext forTenant(DSLContext tx, Work<P, R> work) {
-      return tenantSchema == null ? tx : tenantSchema.select(tx, work.scope());
+    <X extends Exception> boolean inTenantSchema(
+        DSLContext tx, Work<P, R> work, TenantSchemaSql.Callback<X> action) throws X {
+      return tenantSchema == null ? action.run(tx) : tenantSchema.run(tx, work.scope(), action);
     }
   }
 
@@ -269,17 +271,36 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
 
   @Override
   public Optional<WorkCompletionHandler<P, R>> completionHandler() {
-    return Optional.ofNullable(options.callback)
-        .map(callback -> (tx, work) -> callback.onCompletion(options.forTenant(tx, work), work));
+    return Optional.ofNullable(options.callback).map(this::singleInTenantSchema);
   }
 
   @Override
   public Optional<WorkBatchCompletionHandler<P, R>> batchCompletionHandler() {
-    // The jobs of a batch have the same scope.
-    return Optional.ofNullable(options.batchCallback)
-        .map(
-            callback ->
-                (tx, jobs) -> callback.onCompletionBatch(options.forTenant(tx, jobs.get(0)), jobs));
+    return Optional.ofNullable(options.batchCallback).map(this::batchInTenantSchema);
+  }
+
+  private WorkCompletionHandler<P, R> singleInTenantSchema(WorkCompletionHandler<P, R> callback) {
+    return (tx, work) ->
+        options.<Exception>inTenantSchema(
+            tx,
+            work,
+            own -> {
+              callback.onCompletion(own, work);
+              return true;
+            });
+  }
+
+  /** The jobs of a batch have the same scope. */
+  private WorkBatchCompletionHandler<P, R> batchInTenantSchema(
+      WorkBatchCompletionHandler<P, R> callback) {
+    return (tx, jobs) ->
+        options.<Exception>inTenantSchema(
+            tx,
+            jobs.get(0),
+            own -> {
+              callback.onCompletionBatch(own, jobs);
+              return true;
+            });
   }
 
   private WorkDefinition<P, R> with(Consumer<Options<P, R>> change) {

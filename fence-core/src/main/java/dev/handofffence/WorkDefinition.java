@@ -139,11 +139,12 @@ public sealed interface WorkDefinition<P, R> permits DefaultWorkDefinition {
   /**
    * Runs the authorization and the completion callback in the schema of the job's tenant. That
    * schema takes the template's place in the SQL that their {@code tx} renders, and in the search
-   * path until they return. This costs one round trip for each callback. Default: the application's
-   * configuration and search path apply unchanged.
+   * path. Deferred constraints are checked when the callback returns. This costs two round trips
+   * for each callback. Default: the application's configuration and search path apply unchanged.
    *
-   * <p>If the schema does not exist, or the runtime role cannot use it, the callback fails with
-   * DUR100 before it runs.
+   * <p>A callback fails with DUR100 and is rolled back if the tenant's schema is unusable, if the
+   * callback has used a table of the template that the tenant also has, or if the template contains
+   * operators, as those of {@code citext}.
    *
    * @param template the schema from which your tables' types were generated
    * @param schemaOfScope returns the exact, unquoted name of the schema for a job's scope

@@ -142,6 +142,57 @@ class ApplicationJooqTest {
   }
 
   @Test
+  void authorizationThatBypassesItsContext_sendsNothing() {
+    var definition =
+        WorkDefinition.of(contract)
+            .authorize(
+                (tx, work) ->
+                    tx.connectionResult(
+                        c -> mayCharge(DSL.using(c, SQLDialect.POSTGRES), CUSTOMER, work)))
+            .send(this::charge);
+
+    run(WorkQueue.of(db), perTenant(definition), "a");
+
+    assertChargedAndPaid();
+    assertThat(WorkQueue.of(db).scope("a").find(contract, "ann").orElseThrow().state())
+        .isEqualTo(WorkState.READY);
+  }
+
+  @Test
+  void templateWithOperators_sendsNothing() {
+    store.database.execute(
+        "CREATE OPERATOR public.=== (FUNCTION = texteq, LEFTARG = text, RIGHTARG = text)");
+
+    run(WorkQueue.of(db), perTenant(definition(CUSTOMER, false)), "a");
+
+    assertChargedAndPaid();
+  }
+
+  @Test
+  void deferredTrigger_runsInTheTenantSchema_andMayUseASharedTable() {
+    store.database.execute(
+        """
+        CREATE TABLE public.shared (id integer);
+        GRANT ALL ON public.shared TO PUBLIC;
+        CREATE FUNCTION public.pay() RETURNS trigger LANGUAGE plpgsql
+          AS 'BEGIN UPDATE customer SET paid = true; RETURN NULL; END';
+        CREATE CONSTRAINT TRIGGER pay AFTER INSERT ON public.shared INITIALLY DEFERRED
+          FOR EACH ROW EXECUTE FUNCTION public.pay()
+        """);
+    var definition =
+        WorkDefinition.of(contract)
+            .authorize(
+                (tx, work) ->
+                    mayCharge(tx, CUSTOMER, work)
+                        && tx.execute("INSERT INTO public.shared VALUES (1)") == 1)
+            .send(this::charge);
+
+    run(WorkQueue.of(db), perTenant(definition), "a");
+
+    assertChargedAndPaid("ann");
+  }
+
+  @Test
   void tenantSchemaThatWouldBeIgnored_isRefused() {
     var custom = WorkDefinition.of(contract).execute(work -> WorkExit.ambiguous("unused"));
 

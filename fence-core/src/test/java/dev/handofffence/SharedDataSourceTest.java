@@ -56,7 +56,8 @@ class SharedDataSourceTest {
   void transactionAwareDataSource_doesNotCommitTheApplicationsWrites() {
     DataSource target = database.runtime();
     DataSource aware = new TransactionAwareDataSourceProxy(target);
-    WorkQueue queue = fixture.queue(aware);
+    WorkQueue queue =
+        WorkQueue.builder(aware, DSL.using(aware, SQLDialect.POSTGRES)::transactionResult).build();
     new TransactionTemplate(new DataSourceTransactionManager(target))
         .executeWithoutResult(
             status -> {

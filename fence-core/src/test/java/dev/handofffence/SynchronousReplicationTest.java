@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.handofffence.fixture.Application;
 import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.CarriedJob;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkOperator;
@@ -18,6 +19,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
@@ -122,9 +124,10 @@ class SynchronousReplicationTest {
             ? WorkQueue.builder(DATABASE, SQL::transactionResult).build()
             : WorkQueue.of(DSL.using(DATABASE, SQLDialect.POSTGRES)),
         work -> {
-          exits.add(
-              withoutStandby(
-                  () -> work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded(send(key)))));
+          CarriedJob carried = new CarriedJob(work);
+          Callable<WorkExit<String>> attempt =
+              () -> work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded(send(key)));
+          exits.add(withoutStandby(() -> carried.call(attempt)));
           return exits.get(0);
         });
 

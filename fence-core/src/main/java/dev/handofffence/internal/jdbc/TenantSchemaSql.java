@@ -8,6 +8,8 @@ import static org.jooq.impl.DSL.resultQuery;
 
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
@@ -19,6 +21,7 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jooq.DSLContext;
+import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.conf.MappedSchema;
 import org.jooq.conf.RenderMapping;
@@ -55,8 +58,45 @@ public record TenantSchemaSql(String template, Function<String, String> schemaOf
                   TEMPLATE, TENANT)
               .coerce(named("search_path", SQLDataType.VARCHAR)));
 
-  /** Changes the transaction's search path, and returns a context that maps the template. */
-  public DSLContext select(DSLContext tx, String scope) {
+  private static final Field<String> CURRENT_SCHEMA = named("first_schema", SQLDataType.VARCHAR);
+  private static final Field<String> TEMPLATE_TABLE = named("template_table", SQLDataType.VARCHAR);
+  private static final Field<Boolean> HAS_OPERATORS = named("has_operators", SQLDataType.BOOLEAN);
+
+  /**
+   * Finds signs that a callback did not see the tenant's data. Every use of a table leaves a lock
+   * on it. A table that the tenant lacks is shared, and may be used.
+   */
+  private static final Statement INSPECT =
+      Statement.ofRows(
+          resultQuery(
+                  """
+      select pg_catalog.current_schema()::text,
+        (select pg_catalog.min(used.relname::text)
+         from pg_catalog.pg_class used
+         where used.oid = any (array(select relation from pg_catalog.pg_locks where pid = pg_catalog.pg_backend_pid()))
+           and used.relnamespace = template.oid and used.relkind in ('r', 'p', 'v', 'm', 'f')
+           and pg_catalog.to_regclass(pg_catalog.format('%I.%I', tenant.nspname, used.relname)) is not null),
+        exists (select from pg_catalog.pg_operator where oprnamespace = template.oid)
+      from pg_catalog.pg_namespace tenant
+        left join pg_catalog.pg_namespace template on template.nspname = {0}::name and template.oid <> tenant.oid
+      where tenant.nspname = {1}::name
+      """,
+                  TEMPLATE, TENANT)
+              .coerce(CURRENT_SCHEMA, TEMPLATE_TABLE, HAS_OPERATORS));
+
+  /** The fence restores the search path before the commit, so deferred triggers must run now. */
+  private static final Script RUN_TRIGGERS_AND_INSPECT =
+      Script.of(Statement.ofText("SET CONSTRAINTS ALL IMMEDIATE"), INSPECT);
+
+  /** An authorization or a completion callback. Returns whether its writes are to be kept. */
+  @FunctionalInterface
+  public interface Callback<X extends Exception> {
+    boolean run(DSLContext tx) throws X;
+  }
+
+  /** Runs a callback in the schema of a scope, and throws if its result cannot be trusted. */
+  public <X extends Exception> boolean run(DSLContext tx, String scope, Callback<X> callback)
+      throws X {
     String schema = schemaOfScope.apply(scope);
     if (schema == null
         || schema.getBytes(StandardCharsets.UTF_8).length > MAX_NAME_BYTES
@@ -68,7 +108,33 @@ public record TenantSchemaSql(String template, Function<String, String> schemaOf
       throw invalid(
           "the jOOQ settings would change the name of the tenant schema; use the default renderQuotedNames and renderNameCase");
     }
-    return tx.configuration().derive(mapTo(schema, tx.settings())).dsl();
+    boolean keepsWrites =
+        callback.run(tx.configuration().derive(mapTo(schema, tx.settings())).dsl());
+    Script script = keepsWrites ? RUN_TRIGGERS_AND_INSPECT : Script.of(INSPECT);
+    verify(
+        schema,
+        tx.connectionResult(c -> RoundTrip.execute(c, script, bind(schema)).of(INSPECT).single()));
+    return keepsWrites;
+  }
+
+  private void verify(String schema, Row found) {
+    if (!schema.equals(found.get(CURRENT_SCHEMA))) {
+      throw invalid(
+          "a callback with a tenant schema must not change the search_path or end its transaction");
+    } else if (found.get(TEMPLATE_TABLE) != null) {
+      throw invalid(
+          "the callback used %s.%s instead of the tenant's table; run its queries with the tx that it receives"
+              .formatted(template, found.get(TEMPLATE_TABLE)));
+    } else if (found.get(HAS_OPERATORS)) {
+      // Without its operators, PostgreSQL silently compares citext as case-sensitive text.
+      throw invalid(
+          "the template schema %s has operators, which a tenant's search_path would hide; move their extension to another schema on the search_path"
+              .formatted(template));
+    }
+  }
+
+  private Binds bind(String schema) {
+    return new Binds().set(TEMPLATE, template).set(TENANT, schema);
   }
 
   /** A name that loses its quotes or its case could select the schema of another tenant. */
@@ -83,8 +149,7 @@ public record TenantSchemaSql(String template, Function<String, String> schemaOf
   }
 
   private boolean setSearchPath(Connection connection, String schema) throws SQLException {
-    Binds binds = new Binds().set(TEMPLATE, template).set(TENANT, schema);
-    return !RoundTrip.query(connection, SET_SEARCH_PATH, binds).isEmpty();
+    return !RoundTrip.query(connection, SET_SEARCH_PATH, bind(schema)).isEmpty();
   }
 
   /** Keeps the application's other mappings, including those of the template's tables. */

@@ -70,7 +70,7 @@ public final class ReusableDatabase {
         UNION ALL SELECT xmin FROM pg_index UNION ALL SELECT xmin FROM pg_constraint
         UNION ALL SELECT xmin FROM pg_policy UNION ALL SELECT xmin FROM pg_trigger
         UNION ALL SELECT xmin FROM pg_rewrite UNION ALL SELECT xmin FROM pg_default_acl
-        UNION ALL SELECT xmin FROM pg_publication
+        UNION ALL SELECT xmin FROM pg_publication UNION ALL SELECT xmin FROM pg_operator
         UNION ALL SELECT s.xmin FROM pg_db_role_setting s JOIN pg_database d ON d.oid = s.setdatabase
                   WHERE d.datname = current_database()) AS catalog
       """;

@@ -28,6 +28,10 @@ final class ApplicationJooq implements SmartInitializingSingleton {
   private static final String FIX =
       "Set fence.dsl-context to the name of the DSLContext bean that callbacks should use.";
 
+  private static final String DATABASE =
+      "select current_database(), extract(epoch from pg_postmaster_start_time())";
+  private static final String SEARCH_PATH = "select current_schemas(false)::text";
+
   private final DataSource database;
   private final @Nullable String beanName;
   private final ListableBeanFactory beans;
@@ -85,13 +89,28 @@ final class ApplicationJooq implements SmartInitializingSingleton {
     if (!Set.of(SQLDialect.POSTGRES, SQLDialect.DEFAULT).contains(configuration.family())) {
       return false;
     }
+    ConnectionProvider own = new DataSourceConnectionProvider(database);
+    if (!ask(bean, connections, DATABASE).equals(ask("The queue", own, DATABASE))) {
+      return false;
+    }
+    // Callbacks run on the queue's connections, where unqualified names would mean other tables.
+    if (!ask(bean, connections, SEARCH_PATH).equals(ask("The queue", own, SEARCH_PATH))) {
+      throw new SetupException(
+          bean + " uses the queue's database, but its connections have another search_path.",
+          "Set fence.datasource to the DataSource of that DSLContext, or name another bean in fence.dsl-context.");
+    }
+    return true;
+  }
+
+  /** Returns the row that a query selects, or the name of a product other than PostgreSQL. */
+  private static Object ask(String bean, ConnectionProvider connections, String query) {
     try {
-      return identity(connections).equals(identity(new DataSourceConnectionProvider(database)));
+      DSLContext server = DSL.using(connections, SQLDialect.POSTGRES);
+      String product = server.connectionResult(c -> c.getMetaData().getDatabaseProductName());
+      return product.equals("PostgreSQL") ? server.fetchSingle(query).intoList() : product;
     } catch (RuntimeException e) {
       SetupException failure =
-          new SetupException(
-              bean + " cannot connect, so it is unknown whether it uses the queue's database.",
-              FIX);
+          new SetupException(bean + " cannot connect, so its database is unknown.", FIX);
       failure.addSuppressed(e);
       throw failure;
     }
@@ -101,16 +120,5 @@ final class ApplicationJooq implements SmartInitializingSingleton {
     return source instanceof DelegatingDataSource proxy && proxy.getTargetDataSource() != null
         ? target(proxy.getTargetDataSource())
         : source;
-  }
-
-  private static Object identity(ConnectionProvider connections) {
-    DSLContext server = DSL.using(connections, SQLDialect.POSTGRES);
-    String product = server.connectionResult(c -> c.getMetaData().getDatabaseProductName());
-    return product.equals("PostgreSQL")
-        ? server
-            .fetchSingle(
-                "select current_database(), extract(epoch from pg_postmaster_start_time())")
-            .intoList()
-        : product;
   }
 }

@@ -23,6 +23,7 @@ import org.jooq.impl.DSL;
 import org.jooq.impl.DefaultDSLContext;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.postgresql.ds.PGSimpleDataSource;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -68,6 +69,15 @@ class ApplicationJooqTest {
         .addFirst(new MapPropertySource("test", Map.of("fence.dsl-context", "shop")));
 
     assertCallbacksGet("shop");
+  }
+
+  @Test
+  void otherPoolWithItsOwnSearchPath_stopsStartup() {
+    var other = (PGSimpleDataSource) new OneDatabase().dataSource(DATABASE);
+    other.setCurrentSchema("durable");
+    add("shop", other, SQLDialect.POSTGRES, false);
+
+    assertStartupFails("another search_path");
   }
 
   @Test
