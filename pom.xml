@@ -582,6 +582,7 @@
             <updatePomFile>true</updatePomFile>
             <pomElements>
               <inceptionYear>expand</inceptionYear>
+              <modules>remove</modules><!-- their relative paths do not resolve from the output directory -->
             </pomElements>
             <outputDirectory>${project.build.directory}</outputDirectory>
           </configuration>
@@ -633,7 +634,6 @@
       </modules>
       <properties>
         <fence.test.excludedGroups>scale</fence.test.excludedGroups>
-        <forkCount>2</forkCount>
         <fence.browser>required</fence.browser>
       </properties>
       <build>

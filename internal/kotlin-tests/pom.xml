@@ -80,6 +80,7 @@
   </dependencies>
 
   <build>
+    <sourceDirectory>src/main/kotlin</sourceDirectory>
     <plugins>
       <plugin>
         <groupId>org.jetbrains.kotlin</groupId>
@@ -91,9 +92,6 @@
               <goal>compile</goal>
             </goals>
             <configuration>
-              <sourceDirs>
-                <sourceDir>src/main/kotlin</sourceDir>
-              </sourceDirs>
               <jvmTarget>17</jvmTarget>
             </configuration>
           </execution>

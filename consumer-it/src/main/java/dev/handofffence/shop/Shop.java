@@ -5,8 +5,7 @@ import dev.handofffence.store.WorkStore;
 import dev.handofffence.worker.Worker;
 import javax.sql.DataSource;
 import org.flywaydb.core.Flyway;
-import org.jooq.SQLDialect;
-import org.jooq.impl.DSL;
+import org.jooq.DSLContext;
 
 /** Sets up the shop's database and starts its worker. */
 final class Shop {
@@ -19,9 +18,7 @@ final class Shop {
     WorkStore.of(database).deploy();
   }
 
-  static Worker start(DataSource database, PaymentProvider provider) {
-    return Worker.builder(WorkQueue.of(DSL.using(database, SQLDialect.POSTGRES)))
-        .register(new ChargeCard(provider).definition())
-        .start();
+  static Worker start(DSLContext db, PaymentProvider provider) {
+    return Worker.builder(WorkQueue.of(db)).register(new ChargeCard(provider).definition()).start();
   }
 }

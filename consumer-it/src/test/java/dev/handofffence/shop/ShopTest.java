@@ -67,7 +67,7 @@ class ShopTest {
           return reference;
         };
 
-    try (Worker worker = Shop.start(shop.dataSource, provider)) {
+    try (Worker worker = Shop.start(shop.db, provider)) {
       List.of(1, 2, 3).forEach(cents -> shop.orders.create(CUSTOMER_1, cents));
       assertThat(charged.await(5, TimeUnit.MINUTES)).isTrue();
       while (!worker.health().isHealthy()) {

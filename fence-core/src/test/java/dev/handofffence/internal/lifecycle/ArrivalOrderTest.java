@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * cause of an earlier success. All other orders must give the same effect and the same open
  * operation.
  */
-@Tag("slow")
+@Tag("scale")
 class ArrivalOrderTest {
   private static final int MAX_REPORTS = 4;
 

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Checks every reachable state of {@link ConfirmationModel}. */
-@Tag("slow")
+@Tag("scale")
 class ConfirmationModelTest {
 
   private final ConfirmationModel model = new ConfirmationModel(EnumSet.allOf(Requirement.class));

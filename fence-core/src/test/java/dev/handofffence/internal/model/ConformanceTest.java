@@ -47,12 +47,14 @@ class ConformanceTest {
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "PROVIDER_KEYED")
+  @Tag("scale")
   void everyShortHistory_matchesTheModel(Safety safety) throws Exception {
     explore(safety, List.of(), EnumSet.allOf(Action.class), STEPS);
   }
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "MANUAL_RESOLUTION")
+  @Tag("scale")
   void evidenceAfterALostLease_matchesTheModel(Safety safety) throws Exception {
     explore(
         safety,

@@ -64,7 +64,7 @@ class ProtocolTest {
 
   @ParameterizedTest
   @MethodSource("small")
-  @Tag("slow")
+  @Tag("scale")
   void everyInvariant_holds(Setup setup) {
     Result result = new Search(setup, EnumSet.allOf(Rule.class)).run(Integer.MAX_VALUE);
 
@@ -73,7 +73,7 @@ class ProtocolTest {
 
   @ParameterizedTest
   @EnumSource(Rule.class)
-  @Tag("slow")
+  @Tag("scale")
   void everyRule_isNeeded(Rule rule) {
     assertThat(without(rule).violated()).as(rule.text).isNotNull();
   }

@@ -99,16 +99,15 @@ class StatementPlansTest {
   StatementPlansTest() throws Exception {}
 
   @ParameterizedTest
-  @EnumSource(names = {"MISSING", "OF_MANY_SMALL_SCOPES"})
+  @EnumSource(names = "OF_MANY_SMALL_SCOPES")
   void everyStatement_readsFewBuffersInALargeScope(Statistics statistics) throws Exception {
     checkPlans(statistics);
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"OF_ANOTHER_SCOPE", "OF_THE_SMALL_SCOPE"})
+  @EnumSource(names = {"MISSING", "OF_ANOTHER_SCOPE", "OF_THE_SMALL_SCOPE"})
   @Tag("scale")
-  void everyStatement_readsFewBuffersWithStatisticsOfOneScope(Statistics statistics)
-      throws Exception {
+  void everyStatement_readsFewBuffersWithOtherStatistics(Statistics statistics) throws Exception {
     checkPlans(statistics);
   }
 

@@ -142,9 +142,10 @@ class WaitingJobsTest {
     }
 
     WorkDefinition<String, String> definition() {
-      return WorkDefinition.of(contract)
-          .execute(this)
-          .reconcile(LookupDelay.atMost(Duration.ofMinutes(5)), this);
+      var definition = WorkDefinition.of(contract).execute(this);
+      return contract.providerSafety() == ProviderSafety.MANUAL_RESOLUTION
+          ? definition
+          : definition.reconcile(LookupDelay.atMost(Duration.ofMinutes(5)), this);
     }
   }
 

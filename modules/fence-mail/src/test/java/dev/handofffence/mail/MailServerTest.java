@@ -459,7 +459,9 @@ class MailServerTest {
   @Test
   void unsafeSettings_areRefused() {
     Session session = Session.getInstance(properties);
-    var keyed = MailServer.contract("receipt", String.class, PROVIDER_KEYED);
+    var keyed =
+        MailServer.contract("receipt", String.class, PROVIDER_KEYED)
+            .idempotencyWindow(Duration.ofDays(1));
     assertThatThrownBy(() -> define(keyed, MailServerTest::compose))
         .hasMessageContaining("SMTP has no idempotency keys");
     assertThatThrownBy(() -> MailServer.of(session, "imap", null, -1))
