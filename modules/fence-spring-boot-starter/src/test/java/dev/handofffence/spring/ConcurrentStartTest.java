@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CyclicBarrier;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.SpringApplication;
@@ -18,6 +20,9 @@ class ConcurrentStartTest {
    * -Dfence.test.rounds=20}.
    */
   private static final int ROUNDS = Integer.getInteger("fence.test.rounds", 1);
+
+  /** Two applications in one JVM must not configure Logback at the same time. */
+  private final Semaphore loggingSetup = new Semaphore(1);
 
   @Test
   void emptyDatabase_bothInstancesStart() {
@@ -36,15 +41,19 @@ class ConcurrentStartTest {
     }
   }
 
-  private static ConfigurableApplicationContext start(
-      TestDatabase database, CyclicBarrier barrier) {
-    try {
-      barrier.await();
-    } catch (Exception e) {
-      throw new IllegalStateException(e);
-    }
-    return SpringApplication.run(
-        ShopApplication.class,
+  private ConfigurableApplicationContext start(TestDatabase database, CyclicBarrier barrier) {
+    SpringApplication application = new SpringApplication(ShopApplication.class);
+    application.addInitializers(
+        context -> {
+          loggingSetup.release();
+          try {
+            barrier.await(5, TimeUnit.MINUTES);
+          } catch (Exception e) {
+            throw new IllegalStateException(e);
+          }
+        });
+    loggingSetup.acquireUninterruptibly();
+    return application.run(
         database.settings("--spring.main.web-application-type=none", "--fence.schema.mode=deploy"));
   }
 }
