@@ -582,7 +582,6 @@
             <updatePomFile>true</updatePomFile>
             <pomElements>
               <inceptionYear>expand</inceptionYear>
-              <modules>remove</modules><!-- their relative paths do not resolve from the output directory -->
             </pomElements>
             <outputDirectory>${project.build.directory}</outputDirectory>
           </configuration>
