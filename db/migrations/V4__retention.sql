@@ -66,6 +66,11 @@ CREATE FUNCTION durable.tables_with(column_name text) RETURNS text[]
                    AND a.attname = column_name
                  ORDER BY c.relname);
 
+-- A follow-up lookup needs the payload. If no worker has claimed it for a week, its reconciler has been removed.
+CREATE FUNCTION durable.awaits_follow_up(follow_up_at timestamptz) RETURNS boolean
+    LANGUAGE sql STABLE
+    RETURN (follow_up_at > pg_catalog.now() - interval '7 days') IS TRUE;
+
 -- Reduces finished jobs to tombstones. The caller has locked their work rows, or has deleted them to remove the jobs.
 -- With keep_references, a job that has a reference keeps its facts, without their results, so that late evidence can
 -- still be judged.
@@ -104,6 +109,7 @@ BEGIN
     SET payload     = NULL,
         headers     = NULL,
         description = NULL,
+        follow_up_at = NULL,
         reference   = CASE WHEN keep_references
                                THEN (SELECT s.reference
                                      FROM durable.work_state s
@@ -235,6 +241,7 @@ BEGIN
                                             WHERE p.scope_key = scope AND p.work_id = w.work_id AND p.state = 'applied'
                                             OFFSET 0))
                                AND (w.finished_at >= cutoff) IS NOT TRUE
+                               AND NOT durable.awaits_follow_up(w.follow_up_at)
                                AND cutoff > (SELECT max(h.recorded_at) - durable.simulated_since(max(h.recorded_at))
                                              FROM durable.work_history h
                                              WHERE h.scope_key = scope AND h.work_id = w.work_id));
@@ -420,6 +427,9 @@ BEGIN
             THEN 'the job has not finished'
         WHEN EXISTS (SELECT FROM durable.pending_callback n WHERE n.scope_key = scope AND n.work_id = job)
             THEN 'the completion callback is pending'
+        WHEN (SELECT durable.awaits_follow_up(w.follow_up_at) FROM durable.work w
+              WHERE w.scope_key = scope AND w.work_id = job)
+            THEN 'the job was sent twice, and its follow-up lookup is pending'
         WHEN EXISTS (SELECT FROM durable.conflict c WHERE c.scope_key = scope AND c.work_id = job)
             THEN 'a conflict is not acknowledged' END;
     IF refusal IS NULL AND NOT is_erased THEN
@@ -472,6 +482,10 @@ BEGIN
             WHEN EXISTS (SELECT FROM durable.scope s WHERE s.scope_key = scope AND s.disabled_at IS NULL)
                 THEN 'the scope is not disabled or moved'
             WHEN EXISTS (SELECT FROM durable.dispatch d WHERE d.scope_key = scope) THEN 'the scope has unfinished jobs'
+            WHEN EXISTS (SELECT FROM durable.work w
+                         WHERE w.follow_up_at IS NOT NULL
+                           AND (w.scope_key = scope AND durable.awaits_follow_up(w.follow_up_at)) IS TRUE)
+                THEN 'a job was sent twice, and its follow-up lookup is pending'
             WHEN EXISTS (SELECT FROM durable.conflict c WHERE c.scope_key = scope)
                 THEN 'a conflict is not acknowledged' END;
     END IF;

@@ -20,6 +20,7 @@ FROM (VALUES
           ('dispatcher', 'contract', 'SELECT', NULL),
           ('dispatcher', 'dispatch_queue', 'SELECT', NULL),
           ('dispatcher', 'due_completion_event', 'SELECT', NULL),
+          ('dispatcher', 'due_follow_up', 'SELECT', NULL),
           ('dispatcher', 'due_unblock', 'SELECT', NULL),
           ('dispatcher', 'due_unmatched_outcome', 'SELECT', NULL),
           ('dispatcher', 'schedule_queue', 'SELECT', NULL),
@@ -117,7 +118,7 @@ FROM (VALUES
           ('runtime', 'work', 'SELECT', NULL),
           ('runtime', 'work', 'UPDATE',
            'finished_at deadline_at not_before cancel_requested_at revision failover_no final_state effect rank '
-           'rejected yes_reported reference code ordering_position'),
+           'rejected yes_reported reference code ordering_position follow_up_at lookup_until'),
           ('runtime', 'work_event', 'INSERT', NULL),
           ('runtime', 'work_event', 'SELECT', NULL),
           ('runtime', 'work_history', 'SELECT', NULL),
@@ -228,7 +229,7 @@ FROM (VALUES
           ('operator', 'work', 'SELECT', NULL),
           ('operator', 'work', 'UPDATE',
            'finished_at deadline_at not_before cancel_requested_at revision failover_no final_state effect rank '
-           'rejected yes_reported reference code ordering_position'),
+           'rejected yes_reported reference code ordering_position follow_up_at'),
           ('operator', 'work_event', 'INSERT', NULL),
           ('operator', 'work_event', 'SELECT', NULL),
           ('operator', 'work_history', 'SELECT', NULL),

@@ -152,6 +152,11 @@ $$
                   FROM durable.dispatch x
                   WHERE x.lookup_until > pg_catalog.statement_timestamp() AND x.contract_key = c.contract_key
                     AND (x.state = 'suspended') IS TRUE
+                  UNION ALL
+                  SELECT x.scope_key, x.work_id, NULL
+                  FROM durable.work x
+                  WHERE x.follow_up_at IS NOT NULL AND x.contract_key = c.contract_key
+                    AND x.lookup_until > pg_catalog.statement_timestamp()
                   OFFSET 0) d
     WHERE m.provider = of_provider
 $$;
@@ -513,12 +518,21 @@ BEGIN
         PERFORM FROM durable.dispatch d
         WHERE d.scope_key = of_scope AND d.work_id = job AND (d.reconcile_at <= moment) IS TRUE
             FOR NO KEY UPDATE SKIP LOCKED;
-        IF NOT FOUND THEN
-            RETURN;
+        IF FOUND THEN
+            UPDATE durable.dispatch d
+            SET lookup_until = moment + c.lease_duration
+            WHERE d.scope_key = of_scope AND d.work_id = job;
+        ELSE
+            PERFORM FROM durable.work w
+            WHERE w.scope_key = of_scope AND w.work_id = job AND (w.follow_up_at <= moment) IS TRUE
+                FOR NO KEY UPDATE SKIP LOCKED;
+            IF NOT FOUND THEN
+                RETURN;
+            END IF;
+            UPDATE durable.work w
+            SET lookup_until = moment + c.lease_duration
+            WHERE w.scope_key = of_scope AND w.work_id = job;
         END IF;
-        UPDATE durable.dispatch d
-        SET lookup_until = moment + c.lease_duration
-        WHERE d.scope_key = of_scope AND d.work_id = job;
         INSERT INTO durable.provider_state (scope_key, provider, tokens_used, charged_at)
         SELECT s.key, c.provider, b.tokens_used + 1, moment
         FROM unnest(ARRAY [0, of_scope]) AS s (key), durable.provider_bucket(c.provider, s.key, moment) b

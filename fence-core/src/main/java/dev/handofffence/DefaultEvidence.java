@@ -1,6 +1,8 @@
 package dev.handofffence;
 
 import dev.handofffence.internal.validation.Arguments;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -20,12 +22,20 @@ final class DefaultEvidence<R> implements Evidence<R> {
   private final @Nullable String code;
   private final @Nullable String reference;
 
+  /** Empty unless a lookup has found several operations. */
+  private final List<Evidence<R>> several;
+
   private DefaultEvidence(Kind kind, @Nullable R result, @Nullable String code) {
-    this(kind, result, code, null);
+    this(kind, result, code, null, List.of());
   }
 
   private DefaultEvidence(
-      Kind kind, @Nullable R result, @Nullable String code, @Nullable String reference) {
+      Kind kind,
+      @Nullable R result,
+      @Nullable String code,
+      @Nullable String reference,
+      List<Evidence<R>> several) {
+    this.several = several;
     this.reference = reference;
     this.kind = kind;
     this.result = result;
@@ -52,13 +62,48 @@ final class DefaultEvidence<R> implements Evidence<R> {
     return new DefaultEvidence<>(Kind.UNKNOWN, null, null);
   }
 
+  static <R> Evidence<R> allOf(List<Evidence<R>> operations) {
+    for (Evidence<R> each : Objects.requireNonNull(operations, "operations")) {
+      if (!Objects.requireNonNull(each, "operation").isUnknown() && each.reference().isEmpty()) {
+        throw Arguments.invalid(
+            "each operation must be unknown(), or applied() or rejected() with a reference(..), but one was "
+                + each
+                + " without a reference");
+      }
+    }
+    List<Evidence<R>> all =
+        operations.stream().flatMap(each -> each.operations().stream()).toList();
+    if (all.size() < 2) {
+      return all.isEmpty() ? notFound() : all.get(0);
+    }
+    var decisive =
+        (DefaultEvidence<R>)
+            all.stream()
+                .filter(Evidence::isApplied)
+                .findFirst()
+                .or(() -> all.stream().filter(Evidence::isUnknown).findFirst())
+                .orElse(all.get(0));
+    return new DefaultEvidence<>(
+        decisive.kind, decisive.result, decisive.code, decisive.reference, all);
+  }
+
+  @Override
+  public List<Evidence<R>> operations() {
+    if (kind == Kind.NOT_FOUND || kind == Kind.NOT_APPLIED) {
+      return List.of();
+    }
+    return several.isEmpty() ? List.of(this) : several;
+  }
+
   @Override
   public Evidence<R> reference(String operation) {
     Arguments.reference(operation);
     if (kind != Kind.APPLIED && kind != Kind.REJECTED) {
       throw Arguments.invalid("only applied() and rejected() evidence can have a reference");
+    } else if (!several.isEmpty()) {
+      throw Arguments.invalid("each operation of allOf() already has its own reference");
     }
-    return new DefaultEvidence<>(kind, result, code, operation);
+    return new DefaultEvidence<>(kind, result, code, operation, List.of());
   }
 
   @Override
@@ -93,6 +138,6 @@ final class DefaultEvidence<R> implements Evidence<R> {
 
   @Override
   public String toString() {
-    return "Evidence[" + kind + "]";
+    return "Evidence[" + (several.isEmpty() ? kind : several) + "]";
   }
 }

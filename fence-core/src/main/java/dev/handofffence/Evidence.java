@@ -1,5 +1,6 @@
 package dev.handofffence;
 
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -25,10 +26,13 @@ public sealed interface Evidence<R> permits DefaultEvidence {
   /**
    * Reports that the provider has no record of the job. Only a reconciler can report this.
    *
-   * <p>The library concludes that there was no effect only if the lookup began after no earlier
-   * request could still arrive (protocol section 7): each sender has reported back or is gone, and
-   * the reconciler's {@link LookupDelay} has passed since. Until then, it calls the reconciler
-   * again. This evidence never closes an operation that the provider has accepted.
+   * <p>This evidence counts only if the lookup began after each sender had reported back or was
+   * gone, and the reconciler's {@link LookupDelay} had passed since (protocol section 7). Until
+   * then, the library calls the reconciler again.
+   *
+   * <p>The provider may be slower than declared. Unless an idempotency key covers the next request,
+   * the effect therefore stays unknown, and the job may be sent once more in its life. This
+   * evidence never closes an operation that the provider has accepted.
    *
    * @param <R> the result type
    * @return the evidence
@@ -75,6 +79,23 @@ public sealed interface Evidence<R> permits DefaultEvidence {
   }
 
   /**
+   * Reports all operations that a lookup has found for the job. Only a reconciler can report more
+   * than one. Two applied operations are a conflict of the kind {@code DUPLICATE_EFFECT}.
+   *
+   * <p>The accessors of the returned evidence describe the first applied operation, or else an
+   * unfinished one, or else the first rejected one.
+   *
+   * @param <R> the result type
+   * @param operations each is {@link #applied} or {@link #rejected} with a {@linkplain
+   *     #reference(String) reference}, or {@link #unknown} if it has not finished
+   * @return the evidence; {@link #notFound} if the list is empty
+   * @throws FenceException DUR100 if an element is other evidence, or lacks its reference
+   */
+  static <R> Evidence<R> allOf(List<Evidence<R>> operations) {
+    return DefaultEvidence.allOf(operations);
+  }
+
+  /**
    * Names the operation that a reconciler or an operator has found.
    *
    * @param operation the provider's ID of the operation, 1 to 255 characters
@@ -101,6 +122,12 @@ public sealed interface Evidence<R> permits DefaultEvidence {
 
   /** {@return the provider's reason if this is a rejection, otherwise empty} */
   Optional<String> rejectionCode();
+
+  /**
+   * {@return the operations of {@link #allOf}, or else this evidence; empty for {@link #notFound}
+   * and {@link #notApplied}}
+   */
+  List<Evidence<R>> operations();
 
   /** Returns a description that omits the result. */
   @Override

@@ -14,6 +14,12 @@ public enum SuspendReason {
   AWAITING_OUTCOME(Problem.OUTCOME_PENDING),
   /** The reconciler has found nothing, but {@link WorkView#awaitedWorker} may still send. */
   AWAITING_SENDER(Problem.AMBIGUOUS_OUTCOME),
+  /**
+   * The reconciler has found nothing after the lookup delay, and the job cannot be sent again: its
+   * one resend got no answer either, or it has stopped. An operator must ask the provider. Lookups
+   * continue meanwhile.
+   */
+  NOT_FOUND(Problem.AMBIGUOUS_OUTCOME),
 
   /** Workers repeatedly failed to decode the payload. */
   CONTRACT_UNAVAILABLE(Problem.CONTRACT_UNAVAILABLE),
@@ -39,6 +45,7 @@ public enum SuspendReason {
       case MANUAL_RESOLUTION -> "Ambiguous outcome that must be resolved manually";
       case AWAITING_OUTCOME -> "The pending outcome did not arrive in time";
       case AWAITING_SENDER -> "Not found at the provider, but a worker may still send";
+      case NOT_FOUND -> "Not found at the provider, which may still process the request";
       case CONTRACT_UNAVAILABLE -> "The payload could not be decoded";
       case SCOPE_DISABLED -> "The scope was disabled";
     };

@@ -58,6 +58,10 @@ public record Report(Fact fact, String resultFormat) {
       @Nullable String reference,
       Evidence<?> evidence,
       @Nullable EncodedResult result) {
+    if (evidence.operations().size() > 1) {
+      throw Arguments.invalid(
+          "only a reconciler can report several operations at once; report each on its own");
+    }
     Optional<String> rejection = evidence.rejectionCode();
     Fact.Kind withoutEffect = rejection.isPresent() ? Fact.Kind.REJECTED : Fact.Kind.ABSENT;
     return Fact.reported(

@@ -30,5 +30,8 @@ public final class TimeLimits {
   /** The time that the lease and the deadline must have left for the fence's short entry. */
   public static final Duration LEASE_MARGIN = Duration.ofMillis(100);
 
+  /** A job that waits for evidence is looked up at least this often, even while it is pending. */
+  public static final Duration MAX_LOOKUP_INTERVAL = Duration.ofDays(1);
+
   private TimeLimits() {}
 }

@@ -151,6 +151,8 @@ final class Output {
             ? resolve(work)
             : "wait for the reconciler, if there is one; otherwise " + resolve(work);
       }
+      case NOT_FOUND ->
+          "ask the provider whether it can still process the request; " + resolve(work);
       case AWAITING_SENDER ->
           "wait for worker "
               + work.awaitedWorker().orElse("")

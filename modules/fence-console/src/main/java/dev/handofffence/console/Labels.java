@@ -172,6 +172,8 @@ final class Labels {
           isAmbiguous
               ? "Check the job's history and the provider's records, then record the outcome."
               : "";
+      case NOT_FOUND ->
+          "Ask the provider whether it can still process the request, then record the outcome.";
       case AWAITING_SENDER ->
           "Wait for the worker, or stop it if it is stuck. If it no longer exists, run fence workers disconnect.";
       case CONTRACT_UNAVAILABLE -> "Deploy a compatible version, then retry.";
