@@ -13,6 +13,7 @@ import static java.util.stream.Collectors.toSet;
 import dev.handofffence.Effect;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.lifecycle.Conflicts.Conflict;
+import dev.handofffence.operator.WorkConflict;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -130,6 +131,67 @@ public sealed interface Cause {
           && (to.job.isPurged() || to.ledger.hasSingleRequest())
           && to.ledger.effect() == to.before.effect()
           && fact.isSuccess() == (to.ledger.effect() == Effect.YES);
+    }
+  }
+
+  /** A reconciler has found operations of the job. Each counts like a webhook. */
+  record Found(List<Fact> operations) implements Cause {
+
+    @Override
+    public void apply(Transition to) {
+      for (Fact operation : operations) {
+        if (operation.reference() != null || (operation.isSuccess() && !to.ledger.hasSuccess())) {
+          to.add(operation);
+        }
+      }
+    }
+  }
+
+  /**
+   * A job that finished after a resend was looked up for a second operation.
+   *
+   * @param isComplete false if the lookup failed, came too early or found an unfinished operation
+   * @param worker the declaration of the reconciler's worker; null if it is not known
+   * @param visibleFrom when every request of the job should have become visible to a lookup
+   */
+  record FollowedUp(
+      Found found, boolean isComplete, @Nullable Declaration worker, Instant visibleFrom)
+      implements Cause {
+
+    /** An operator is told if no lookup has been complete for this long. */
+    private static final Duration TIME_LIMIT = Duration.ofDays(1);
+
+    @Override
+    public void apply(Transition to) {
+      found.apply(to);
+      if (to.old.followUpAt == null) {
+        return;
+      }
+      if (to.contradictions().stream()
+          .anyMatch(each -> each.kind() == WorkConflict.Kind.DUPLICATE_EFFECT)) {
+        to.row.followUpAt = null;
+      } else if (worker != null && isComplete && sawEverything(to.ledger, worker)) {
+        to.row.followUpAt = null;
+        if (to.ledger.effect() == Effect.YES) {
+          to.add(
+              Fact.reported(Fact.Kind.NOT_FOUND, Fact.Source.RECONCILER, null, "no_duplicate", null)
+                  .foundBy(worker));
+        }
+      } else if (to.now.isBefore(visibleFrom)) {
+        to.row.followUpAt = visibleFrom;
+      } else if (reaches(to.now, visibleFrom.plus(TIME_LIMIT))) {
+        to.row.followUpAt = null;
+        to.addConflict(WorkConflict.Kind.POSSIBLE_DUPLICATE);
+      }
+    }
+
+    /** A lookup that misses even the known success can also have missed a second one. */
+    private boolean sawEverything(Ledger ledger, Declaration asked) {
+      return (ledger.effect() != Effect.YES || found.operations.stream().anyMatch(Fact::isSuccess))
+          && ledger
+              .attempts()
+              .filter(ledger.guesses::excuses)
+              .allMatch(each -> asked.reaches(each.declared()));
     }
   }
 

@@ -69,7 +69,9 @@ final class Conflicts {
       found.add(new Conflict(DUPLICATE_EFFECT, Long.toString(effects)));
     }
     if (ledger.hasSuccess() && ledger.attempts().filter(ledger::mayHaveEffect).count() > 1) {
-      for (Request open : only(ledger.openRequests, each -> !each.isLoss())) {
+      // The follow-up lookup checks the requests that preceded a resend.
+      for (Request open :
+          only(ledger.openRequests, each -> !each.isLoss() && !ledger.guesses.excuses(each))) {
         if (!open.declared().allowsRepeats() || !ledger.present().reaches(open.declared())) {
           found.add(new Conflict(POSSIBLE_DUPLICATE, subject(open)));
         }

@@ -44,6 +44,8 @@ public record Fact(
     REJECTED,
     /** A lookup found no operation that had or can still have an effect. */
     ABSENT,
+    /** A lookup found nothing after the declared delay. {@link Guesses} says what follows. */
+    NOT_FOUND,
     /** A failover or restore may have lost attempts. */
     LOST,
     /**
@@ -121,7 +123,7 @@ public record Fact(
     return switch (kind) {
       case APPLIED -> Effect.YES;
       case REJECTED -> Effect.NO;
-      case NOT_SENT, UNANSWERED, ACCEPTED, ABSENT, LOST, REPLAYED, LISTED, UNLISTED ->
+      case NOT_SENT, UNANSWERED, ACCEPTED, ABSENT, NOT_FOUND, LOST, REPLAYED, LISTED, UNLISTED ->
           Effect.UNKNOWN;
     };
   }
@@ -131,14 +133,14 @@ public record Fact(
     return switch (kind) {
       case UNANSWERED, ACCEPTED, LOST, REPLAYED -> true;
       case APPLIED, REJECTED -> isOfAttempt();
-      case NOT_SENT, ABSENT, LISTED, UNLISTED -> false;
+      case NOT_SENT, ABSENT, NOT_FOUND, LISTED, UNLISTED -> false;
     };
   }
 
   /** Whether the fact is a lookup's statement that no earlier request had an effect. */
   boolean rulesOutRequests() {
     return switch (kind) {
-      case ABSENT -> true;
+      case ABSENT, NOT_FOUND -> true;
       case REJECTED -> reference == null && !isOfAttempt();
       case NOT_SENT, UNANSWERED, ACCEPTED, APPLIED, LOST, REPLAYED, LISTED, UNLISTED -> false;
     };

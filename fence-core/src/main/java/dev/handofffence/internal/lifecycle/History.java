@@ -85,7 +85,7 @@ final class History {
   private static @Nullable String codeOf(Fact fact) {
     return switch (fact.kind()) {
       case APPLIED -> requireNonNullElse(fact.code(), "succeeded");
-      case NOT_SENT, UNANSWERED, ACCEPTED, REJECTED, ABSENT ->
+      case NOT_SENT, UNANSWERED, ACCEPTED, REJECTED, ABSENT, NOT_FOUND ->
           requireNonNullElse(fact.code(), text(fact.kind()));
       case LOST, REPLAYED, LISTED, UNLISTED -> null;
     };

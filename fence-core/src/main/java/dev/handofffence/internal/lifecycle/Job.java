@@ -148,6 +148,11 @@ public final class Job {
         .isPresent();
   }
 
+  /** Whether the provider has answered one of the job's attempts with this operation. */
+  public boolean hasAttemptWith(@Nullable String reference) {
+    return !ledger().attemptsWith(reference).isEmpty();
+  }
+
   Instant now() {
     return context.now();
   }
@@ -191,12 +196,12 @@ public final class Job {
     all.removeIf(Fact::isListing);
     List<Fact> supported = new ArrayList<>(all);
     supported.removeIf(fact -> !failoverLog().supports(fact, permits));
-    Ledger ledger = new Ledger(permits, supported, enqueued());
+    Ledger ledger = new Ledger(permits, supported, enqueued(), policy().timeout());
     if (row.effect != Effect.YES || ledger.effect() == Effect.YES) {
       return ledger;
     }
     // Finding a failover lossless does not take back a success that its loss has explained.
-    return new Ledger(permits, all, enqueued());
+    return new Ledger(permits, all, enqueued(), policy().timeout());
   }
 
   /**
@@ -219,7 +224,7 @@ public final class Job {
     List<Fact> kept = Fact.only(facts.outcomes(), fact -> !fact.isListing());
     return !facts.permits().isEmpty()
         || (kept.stream().anyMatch(Fact::isOfAttempt)
-            && new Ledger(List.of(), kept, enqueued()).effect() == row.effect);
+            && new Ledger(List.of(), kept, enqueued(), policy().timeout()).effect() == row.effect);
   }
 
   Declaration enqueued() {

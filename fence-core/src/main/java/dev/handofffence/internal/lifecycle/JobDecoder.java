@@ -41,6 +41,7 @@ final class JobDecoder {
           WORK,
           WORK.PAYLOAD,
           WORK.HEADERS,
+          WORK.LOOKUP_UNTIL,
           WORK.DESCRIPTION,
           WORK.FINGERPRINT,
           WORK.IDEMPOTENCY_KEY,
@@ -56,6 +57,9 @@ final class JobDecoder {
           DISPATCH.CONTRACT_KEY,
           DISPATCH.HORIZON,
           DISPATCH.LOOKUP_UNTIL,
+          DISPATCH.LOOKED_UP_AT,
+          DISPATCH.LOOKUP_RESULT,
+          DISPATCH.RESEND_FROM,
           DISPATCH.MAY_SEND,
           DISPATCH.HAS_OUTCOME,
           DISPATCH.STORE_CHANGED,
@@ -160,6 +164,7 @@ final class JobDecoder {
     row.failoverNo = requireNonNullElse(work.get(WORK.FAILOVER_NO), failoverLog.failoverNo());
     row.rank = requireNonNullElse(work.get(WORK.RANK), (short) 0);
     row.finishedAt = work.get(WORK.FINISHED_AT);
+    row.followUpAt = work.get(WORK.FOLLOW_UP_AT);
     row.notBefore = work.get(WORK.NOT_BEFORE);
     row.deadline = work.get(WORK.DEADLINE_AT);
     row.cancelRequestedAt = work.get(WORK.CANCEL_REQUESTED_AT);

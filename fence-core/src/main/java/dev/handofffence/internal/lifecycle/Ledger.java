@@ -62,6 +62,8 @@ final class Ledger {
   /** The lookups that have found no effect of the requests before them. */
   final List<Fact> lookups;
 
+  final Guesses guesses;
+
   private final Effect effect;
 
   /**
@@ -69,8 +71,9 @@ final class Ledger {
    *
    * @param outcomes the facts that are not stored in a permit
    * @param enqueued the declaration with which the job was enqueued
+   * @param timeout the maximum duration of an attempt
    */
-  Ledger(List<Permit> permits, List<Fact> outcomes, Declaration enqueued) {
+  Ledger(List<Permit> permits, List<Fact> outcomes, Declaration enqueued, Duration timeout) {
     this.permits = List.copyOf(permits);
     this.present = present(permits, enqueued);
     for (Permit permit : permits) {
@@ -82,6 +85,9 @@ final class Ledger {
     reports.addAll(outcomes);
     this.lookups = only(outcomes, Fact::rulesOutRequests);
     findRequests();
+    this.guesses = new Guesses(List.copyOf(requests), lookups, timeout);
+    requests.replaceAll(
+        each -> !each.isAnswered() && guesses.rulesOut(each) ? each.ruledOut() : each);
     this.openRequests = only(requests, Request::isOpen);
     findOperations();
     for (Operation operation : operations) {
@@ -105,7 +111,8 @@ final class Ledger {
     List<Request> sent = new ArrayList<>();
     for (Fact report : only(reports, Fact::isRequest)) {
       Permit permit = first(only(permits, each -> each.isSubjectOf(report)));
-      boolean isRuledOut = !only(lookups, lookup -> lookup.rulesOut(report)).isEmpty();
+      boolean isRuledOut =
+          !only(lookups, lookup -> !Guesses.isGuess(lookup) && lookup.rulesOut(report)).isEmpty();
       sent.add(new Request(report, permit, isRuledOut, null));
     }
     for (Request request : sent) {
@@ -345,10 +352,10 @@ final class Ledger {
    */
   Instant sendUntil(Duration timeout) {
     Declaration next = present;
-    for (Request request : openRequests) {
+    for (Request request : limitingRequests()) {
       next = next.withDestinationOf(request.declared());
     }
-    return sendUntil(next, timeout, openRequests);
+    return sendUntil(next, timeout, limitingRequests());
   }
 
   /**
@@ -357,7 +364,20 @@ final class Ledger {
    * claim's lease was valid.
    */
   Instant sendUntil(Duration timeout, int generation) {
-    return sendUntil(present, timeout, only(openRequests, each -> each.generation() < generation));
+    return sendUntil(
+        present, timeout, only(limitingRequests(), each -> each.generation() < generation));
+  }
+
+  /** Returns the open requests, except those that the resend and its safe repeats may follow. */
+  private List<Request> limitingRequests() {
+    return guesses.hasResent() && !guesses.isResendOpen()
+        ? openRequests
+        : only(openRequests, each -> !guesses.excuses(each));
+  }
+
+  /** Whether lookups have missed every open request, and another empty one would change nothing. */
+  boolean isNotFound() {
+    return !openRequests.isEmpty() && openRequests.stream().noneMatch(guesses::awaitsLookup);
   }
 
   private Instant sendUntil(Declaration attempt, Duration timeout, List<Request> repeated) {
@@ -376,7 +396,7 @@ final class Ledger {
 
   /** Whether the last worker to claim the job cannot reach the destination of an open request. */
   boolean isOpenElsewhere() {
-    return openRequests.stream()
+    return limitingRequests().stream()
         .anyMatch(each -> each.declared().allowsRepeats() && !present.reaches(each.declared()));
   }
 
@@ -392,7 +412,7 @@ final class Ledger {
   /** Returns the workers of the open attempts that have not reported back. */
   List<UUID> silentSenders() {
     return openRequests.stream()
-        .filter(Request::isSilent)
+        .filter(request -> request.isSilent() && !guesses.missed(request))
         .map(request -> Objects.requireNonNull(request.permit()).owner())
         .toList();
   }

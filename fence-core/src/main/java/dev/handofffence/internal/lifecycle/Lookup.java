@@ -72,7 +72,7 @@ public record Lookup(
   public Cause causeFor(Job job) {
     Ledger ledger = job.ledger();
     if (isProof) {
-      return conclusion(ledger);
+      return new Cause.Resolved(answer);
     }
     for (Sender worker : workers) {
       if (mayStillSend(worker, job, ledger)) {
@@ -94,7 +94,7 @@ public record Lookup(
     Instant provesFrom = latest(endOfTimeLimits(job, ledger), quietSince).plus(delay.bound().get());
     return beganAt.isBefore(provesFrom)
         ? new Cause.Inconclusive(null, quietSince, provesFrom)
-        : conclusion(ledger);
+        : conclusion(ledger, quietSince);
   }
 
   /**
@@ -113,13 +113,22 @@ public record Lookup(
         && requests.stream().noneMatch(request -> answer.declared().reaches(request.declared()));
   }
 
-  /** The rejection of an earlier attempt's operation is no answer to the open requests. */
-  private Cause conclusion(Ledger ledger) {
-    Fact absent = Fact.reported(Fact.Kind.ABSENT, answer.source(), null, null, null);
-    return new Cause.Resolved(
-        ledger.attemptsWith(answer.reference()).isEmpty()
-            ? answer.about(null)
-            : absent.foundBy(answer.declared()));
+  /**
+   * The rejection of an earlier attempt's operation is no answer to the open requests. After an
+   * unanswered resend, a rejection can be that of either request, so it answers neither.
+   */
+  private Cause conclusion(Ledger ledger, @Nullable Instant quietSince) {
+    if (answer.isRejection()
+        && ledger.attemptsWith(answer.reference()).isEmpty()
+        && !ledger.guesses.isResendOpen()) {
+      return new Cause.Resolved(answer.about(null));
+    } else if (ledger.openRequests.stream()
+        .filter(open -> answer.declared().reaches(open.declared()))
+        .noneMatch(ledger.guesses::awaitsLookup)) {
+      return new Cause.Inconclusive(null, quietSince, null);
+    }
+    Fact guess = Fact.reported(Fact.Kind.NOT_FOUND, answer.source(), null, null, null);
+    return new Cause.Resolved(guess.foundBy(answer.declared()));
   }
 
   private static boolean mayStillSend(Sender worker, Job job, Ledger ledger) {

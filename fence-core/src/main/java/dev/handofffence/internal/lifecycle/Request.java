@@ -49,7 +49,7 @@ record Request(
     return switch (report.kind()) {
       case ACCEPTED, APPLIED, REJECTED -> true;
       case UNANSWERED, LOST, REPLAYED -> false;
-      case NOT_SENT, ABSENT, LISTED, UNLISTED ->
+      case NOT_SENT, ABSENT, NOT_FOUND, LISTED, UNLISTED ->
           throw new IllegalStateException("Not a request: " + report);
     };
   }
@@ -57,6 +57,10 @@ record Request(
   /** Whether the request may have created an operation that nobody has seen. */
   boolean isOpen() {
     return !isAnswered() && !isRuledOut && answeredBy == null;
+  }
+
+  Request ruledOut() {
+    return new Request(report, permit, true, answeredBy);
   }
 
   /** Whether the claim was ended for the attempt, and its worker has not reported since. */

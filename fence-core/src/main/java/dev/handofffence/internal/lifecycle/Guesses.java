@@ -1,0 +1,145 @@
+package dev.handofffence.internal.lifecycle;
+
+import static dev.handofffence.internal.lifecycle.Fact.only;
+import static java.util.Comparator.comparingInt;
+import static java.util.Objects.requireNonNullElse;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits what follows from a job's empty lookups (protocol section 7, "The resend"). Such a lookup
+ * is a guess, because the provider can be slower than declared. It permits one request in the job's
+ * life that no key covers, the <em>resend</em>. Immutable.
+ */
+final class Guesses {
+  private final List<Request> requests;
+  private final List<Fact> guesses;
+  private final List<Fact> proofs;
+  private final Duration timeout;
+  private final @Nullable Request resend;
+
+  /**
+   * Sorts a job's lookups into guesses and proofs.
+   *
+   * @param requests the job's requests, of which only proofs have ruled out any
+   * @param timeout the maximum duration of an attempt
+   */
+  Guesses(List<Request> requests, List<Fact> lookups, Duration timeout) {
+    this.requests = requests;
+    this.guesses = only(lookups, Guesses::isGuess);
+    this.proofs = only(lookups, lookup -> !isGuess(lookup));
+    this.timeout = timeout;
+    this.resend =
+        guesses.isEmpty()
+            ? null
+            : requests.stream()
+                .filter(this::reliedOnGuess)
+                .min(comparingInt(Request::endedAt))
+                .orElse(null);
+  }
+
+  static boolean isGuess(Fact lookup) {
+    return lookup.is(Fact.Kind.NOT_FOUND);
+  }
+
+  private boolean reliedOnGuess(Request later) {
+    return !later.isLoss()
+        && requests.stream()
+            .filter(
+                earlier ->
+                    !earlier.isLoss() && !earlier.isAnswered() && earlier.answeredBy() == null)
+            .filter(earlier -> !covers(later.declared(), earlier))
+            .anyMatch(
+                earlier ->
+                    isBetween(guesses, earlier, later) && !isBetween(proofs, earlier, later));
+  }
+
+  private static boolean isBetween(List<Fact> lookups, Request earlier, Request later) {
+    return lookups.stream()
+        .anyMatch(
+            each -> each.rulesOut(earlier.firstReport()) && each.revision() < later.endedAt());
+  }
+
+  /** Whether an attempt with this declaration can repeat a request without a second effect. */
+  private boolean covers(Declaration attempt, Request earlier) {
+    return requireNonNullElse(attempt.windowStart(), Instant.EPOCH)
+        .isBefore(coveredUntil(attempt, earlier));
+  }
+
+  private Instant coveredUntil(Declaration attempt, Request earlier) {
+    return attempt.allowsRepeats() ? attempt.repeatUntil(earlier.declared(), timeout) : Instant.MIN;
+  }
+
+  boolean hasResent() {
+    return resend != null;
+  }
+
+  boolean isResendOpen() {
+    return resend != null && resend.isOpen();
+  }
+
+  /** Whether a lookup has missed the request. */
+  boolean missed(Request request) {
+    return !guessesAbout(request).isEmpty();
+  }
+
+  private List<Fact> guessesAbout(Request request) {
+    return only(guesses, guess -> guess.rulesOut(request.report()));
+  }
+
+  /** Whether a lookup has missed the request, and the resend may therefore follow it. */
+  boolean excuses(Request request) {
+    return missed(request) && (resend == null || request.endedAt() < resend.endedAt());
+  }
+
+  /** Whether a guess is enough to conclude that a request had no effect. */
+  boolean rulesOut(Request request) {
+    for (Fact guess : guessesAbout(request)) {
+      if (request.isLoss()
+          || (excuses(request) && covers(guess.declared(), request))
+          || hasAnswerBetween(request, guess.revision())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Whether the provider has answered a later attempt, and so was working before a lookup. */
+  private boolean hasAnswerBetween(Request request, int lookupRevision) {
+    return requests.stream()
+        .filter(later -> later.isAnswered() && later.endedAt() > request.endedAt())
+        .anyMatch(later -> later.report().revision() < lookupRevision);
+  }
+
+  /** Whether another empty lookup would add to what is known about an open request. */
+  boolean awaitsLookup(Request open) {
+    return !missed(open) || hasAnswerBetween(open, Integer.MAX_VALUE);
+  }
+
+  /** Whether no lookup has checked, after the resend's answer, the guess that permitted it. */
+  boolean needsFollowUp() {
+    return hasResent()
+        && missedAttempts().stream()
+            .anyMatch(
+                attempt ->
+                    guessesAbout(attempt).stream()
+                        .noneMatch(guess -> hasAnswerBetween(attempt, guess.revision())));
+  }
+
+  /** Returns from when an attempt with the given declaration is the resend, if it can be. */
+  Optional<Instant> resendFrom(Declaration attempt) {
+    Instant from = Instant.MAX;
+    for (Request earlier : missedAttempts()) {
+      from = Instants.earliest(from, coveredUntil(attempt, earlier));
+    }
+    return hasResent() || from.equals(Instant.MAX) ? Optional.empty() : Optional.of(from);
+  }
+
+  private List<Request> missedAttempts() {
+    return only(requests, each -> each.isOpen() && !each.isLoss() && missed(each));
+  }
+}
