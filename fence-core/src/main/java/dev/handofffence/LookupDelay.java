@@ -14,7 +14,8 @@ import java.util.Optional;
 public sealed interface LookupDelay permits DeclaredLookupDelay {
 
   /**
-   * Declares a bound. If a request takes longer, its effect can happen twice.
+   * Declares a bound. If a request takes longer, its effect can happen twice, because {@link
+   * Evidence#notFound} permits one resend.
    *
    * @param bound 100 ms to 30 days. Add the provider's longest processing time, the lag of its
    *     search and, unless the client resets its connections, two minutes of TCP retransmissions.

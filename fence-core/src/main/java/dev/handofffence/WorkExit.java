@@ -155,8 +155,9 @@ public sealed interface WorkExit<R> {
   /**
    * Reports that the provider accepted the request and will report the outcome later. The job is
    * {@link WorkState#PENDING} until {@link WorkQueue#reportOutcome} is called. If the timeout
-   * expires first, the job is suspended until a reconciler or an operator resolves it. The timeout
-   * never fails the job or causes another provider call.
+   * expires first, the job is suspended until a reconciler or an operator resolves it. A reconciler
+   * also looks it up daily before then. The timeout never fails the job or causes another provider
+   * call.
    *
    * @param <R> the result type
    * @param reference the provider's ID of the operation, 1 to 255 characters

@@ -6,14 +6,15 @@ package dev.handofffence;
  *
  * <p>Workers call the reconciler for a suspended job, with backoff, until the outcome is known.
  * After an ambiguous attempt, the first call waits for the lease duration (30 seconds by default)
- * or the initial retry delay, whichever is longer. A reconciler must not cause the effect, and may
- * be called concurrently for the same job.
+ * or the initial retry delay, whichever is longer. They also call it daily for a pending job, and
+ * before and after the resend that {@link Evidence#notFound} permits. A reconciler must not cause
+ * the effect, and may be called concurrently for the same job.
  *
  * <pre>{@code
  * public Evidence<String> reconcile(Work<Charge, String> work, CancellationToken cancellation) {
- *   return payments.find(work.providerKey())
+ *   return Evidence.allOf(payments.findAll(work.providerKey()).stream()
  *       .map(id -> Evidence.applied(id).reference(id))
- *       .orElseGet(Evidence::notFound);
+ *       .toList());
  * }
  * }</pre>
  *
@@ -30,7 +31,7 @@ public interface WorkReconciler<P, R> {
    * got no answer, it waits like {@link Evidence#notFound}. Negative evidence covers only the
    * requests with this worker's {@linkplain WorkContract#destination(String) destination}.
    *
-   * @param work the suspended job
+   * @param work the job, which can be in any state
    * @param cancellation canceled when the worker stops or the call exceeds the contract's lease
    *     duration
    * @return the outcome at the provider, {@link Evidence#notFound} if it has no record of the job,

@@ -10,6 +10,7 @@ import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
 import static dev.handofffence.internal.sql.Conditions.inArray;
 import static dev.handofffence.internal.sql.Conditions.isNotTrue;
+import static dev.handofffence.internal.sql.Conditions.isTrue;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.field;
@@ -102,6 +103,7 @@ final class ClaimSql {
 
   static final Field<Double> DUE_SECONDS = named("due_seconds", SQLDataType.DOUBLE);
   static final Field<Boolean> HAS_UNMATCHED = named("has_unmatched", SQLDataType.BOOLEAN);
+  static final Field<Boolean> IS_RESEND = named("is_resend", SQLDataType.BOOLEAN);
   static final Field<Boolean> IS_ORDERED = named("is_ordered", SQLDataType.BOOLEAN);
   static final Field<Double> WAIT_SECONDS = named("wait_seconds", SQLDataType.DOUBLE);
   static final Field<Double> LEASE_SECONDS = named("lease_seconds", SQLDataType.DOUBLE);
@@ -222,6 +224,8 @@ final class ClaimSql {
                 leased(DISPATCH.RANK),
                 leased(DISPATCH.LEASED_AT),
                 leased(DISPATCH.EFFECT),
+                field(isTrue(leased(DISPATCH.RESEND_FROM).le(leased(DISPATCH.LEASED_AT))))
+                    .as(IS_RESEND),
                 destination().as(PERMIT.DESTINATION),
                 Times.seconds(leased(DISPATCH.DUE_AT)).as(DUE_SECONDS),
                 Times.secondsBetween(leased(DISPATCH.LEASED_AT), leased(DISPATCH.LEASE_EXPIRES_AT))
@@ -275,6 +279,7 @@ final class ClaimSql {
                     DISPATCH.LEASED_AT,
                     DISPATCH.LEASE_EXPIRES_AT,
                     DISPATCH.LEASE_OWNER,
+                    DISPATCH.RESEND_FROM,
                     DISPATCH.EFFECT));
   }
 

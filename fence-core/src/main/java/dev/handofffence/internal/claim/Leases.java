@@ -314,6 +314,7 @@ public final class Leases {
         row.get(WORK.IDEMPOTENCY_KEY),
         Headers.of(row.get(WORK.HEADERS)),
         row.get(ClaimSql.IS_ORDERED),
+        row.get(ClaimSql.IS_RESEND),
         declaration,
         maySend && !row.get(ClaimSql.HAS_UNMATCHED));
   }

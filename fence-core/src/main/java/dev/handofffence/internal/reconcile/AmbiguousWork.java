@@ -5,16 +5,20 @@ import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 
+import dev.handofffence.Effect;
+import dev.handofffence.LookupDelay;
+import dev.handofffence.WorkState;
+import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Headers;
 import dev.handofffence.internal.sql.Row;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A suspended job that a worker has claimed in order to call its reconciler. Such a claim starts no
- * attempt.
+ * A job that a worker has claimed in order to call its reconciler. Such a claim starts no attempt.
  */
 public final class AmbiguousWork {
 
@@ -78,6 +82,29 @@ public final class AmbiguousWork {
   /** Returns the database time of the claim, which precedes the lookup. */
   Instant claimedAt() {
     return row.get(ReconciliationSql.CLAIMED_AT);
+  }
+
+  public WorkState state() {
+    return Enums.of(WorkState.class, row.get(ReconciliationSql.STATE));
+  }
+
+  public Effect effect() {
+    return Enums.of(Effect.class, row.get(DISPATCH.EFFECT));
+  }
+
+  /** Whether the job has finished after a resend, and is looked up for a second operation. */
+  public boolean isFollowUp() {
+    return state().isTerminal();
+  }
+
+  /** Returns when every request of a finished job should have become visible. */
+  Instant visibleFrom(LookupDelay delay) {
+    return row.get(WORK.FINISHED_AT).plus(delay.bound().orElse(Duration.ZERO));
+  }
+
+  /** Only workers know the lookup delay, so a follow-up can become due too early. */
+  public boolean isEarly(LookupDelay delay) {
+    return isFollowUp() && claimedAt().isBefore(visibleFrom(delay));
   }
 
   /** Returns until when the lookup counts against concurrency limits, if it does. */

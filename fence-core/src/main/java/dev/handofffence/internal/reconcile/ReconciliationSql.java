@@ -4,27 +4,36 @@ import static dev.handofffence.generated.Tables.ADMIT_LOOKUP;
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
+import static dev.handofffence.generated.Tables.DUE_FOLLOW_UP;
+import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
+import static dev.handofffence.internal.sql.Columns.sameColumn;
 import static dev.handofffence.internal.store.ScopedSql.NOW;
 import static dev.handofffence.internal.store.ScopedSql.ROW_LIMIT;
 import static dev.handofffence.internal.store.ScopedSql.SCOPE_KEY;
 import static dev.handofffence.internal.store.ScopedSql.WORK_ID;
 import static dev.handofffence.internal.store.ScopedSql.isBoundJob;
+import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.greatest;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.least;
+import static org.jooq.impl.DSL.max;
 import static org.jooq.impl.DSL.name;
+import static org.jooq.impl.DSL.nullif;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.trueCondition;
 import static org.jooq.impl.DSL.update;
+import static org.jooq.impl.DSL.when;
 import static org.jooq.impl.DSL.withRecursive;
 
+import dev.handofffence.generated.enums.SuspendReason;
 import dev.handofffence.generated.tables.Dispatch;
+import dev.handofffence.generated.tables.Work;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Conditions;
@@ -36,8 +45,11 @@ import dev.handofffence.internal.sql.Times;
 import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.ServerSql;
 import dev.handofffence.internal.store.StoreSql;
+import dev.handofffence.internal.store.TimeLimits;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.function.Function;
 import org.jooq.CommonTableExpression;
 import org.jooq.Condition;
 import org.jooq.Field;
@@ -47,8 +59,8 @@ import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Finds and claims suspended jobs that are due for reconciliation (a call of their reconciler).
- * Such a claim starts no attempt and takes no lease.
+ * Finds and claims the jobs that are due for reconciliation (a call of their reconciler). Such a
+ * claim starts no attempt and takes no lease.
  */
 final class ReconciliationSql {
 
@@ -85,6 +97,8 @@ final class ReconciliationSql {
    */
   private static final int MAX_DOUBLINGS = 40;
 
+  private static final Duration MAX_FOLLOW_UP_INTERVAL = Duration.ofHours(4);
+
   /** The position of a scope among those that one poll visits, starting at 1. */
   static final Field<Integer> SCOPE_POSITION = named("number", SQLDataType.INTEGER);
 
@@ -98,6 +112,14 @@ final class ReconciliationSql {
 
   static final Param<Long> CONTRACT_KEY = param("contract_key", SQLDataType.BIGINT);
   static final Param<Instant> COUNTS_UNTIL = param("counts_until", SQLDataType.INSTANT);
+  static final Param<String> RESULT = param("result", SQLDataType.VARCHAR);
+  static final Field<String> STATE = named("job_state", SQLDataType.VARCHAR);
+
+  private static final Condition IS_ADMITTED =
+      SessionSettings.customSetting("durable.lookup_admitted").eq(inline("on"));
+  private static final Condition IS_PENDING =
+      DISPATCH.REASON.eq(inline(SuspendReason.awaiting_outcome)).and(DISPATCH.DUE_AT.gt(NOW));
+
   static final Field<Instant> CLAIMED_AT = SessionSettings.clock().as("claimed_at");
 
   /** Returns a row if flow control delays the lookup. Must precede {@link #CLAIMED_WORK}. */
@@ -108,13 +130,18 @@ final class ReconciliationSql {
               .where(StoreSql.epochNo().isNotNull()));
 
   static final Statement CLAIMED_WORK = claim();
+  static final Statement CLAIMED_FOLLOW_UP = claimFollowUp();
 
-  /** Frees a lookup's place under the concurrency limits, unless the job is locked. */
+  /**
+   * Stores a lookup's result for display and frees its place under the concurrency limits, unless
+   * the job is locked.
+   */
   static final Script END_LOOKUP =
       Script.of(
           ScopedSql.configure(
               StoreSql.asyncCommit(), StoreSql.EPOCH_LOCK, StoreSql.setScope(SCOPE_KEY)),
-          endLookup());
+          endLookup(),
+          endFollowUp());
 
   /**
    * Claims a job by postponing its next reconciliation, so that other workers no longer find the
@@ -130,7 +157,8 @@ final class ReconciliationSql {
               StoreSql.setScope(SCOPE_KEY)),
           StoreSql.READ,
           ADMIT,
-          CLAIMED_WORK);
+          CLAIMED_WORK,
+          CLAIMED_FOLLOW_UP);
 
   private ReconciliationSql() {}
 
@@ -155,7 +183,10 @@ final class ReconciliationSql {
                     .and(CONTRACT.VERSION.eq(VERSIONS.field())));
     Table<?> next =
         firstPerContract(
-                contracts, DISPATCH_QUEUE.SCOPE_KEY.gt(scopeKey), DISPATCH_QUEUE.SCOPE_KEY, 1)
+                contracts,
+                jobs -> sameColumn(jobs, DISPATCH_QUEUE.SCOPE_KEY).gt(scopeKey),
+                DISPATCH_QUEUE.SCOPE_KEY,
+                1)
             .limit(inline(1))
             .asTable("next");
     CommonTableExpression<?> visited =
@@ -166,8 +197,11 @@ final class ReconciliationSql {
                         .from(previous, lateral(next))
                         .where(number.lt(inline(MAX_SCOPES)))));
     Field<Instant> transactionTime = SessionSettings.function("now", SQLDataType.INSTANT);
-    Condition isDue =
-        DISPATCH_QUEUE.SCOPE_KEY.eq(scopeKey).and(DISPATCH_QUEUE.RECONCILE_AT.le(transactionTime));
+    Function<Table<?>, Condition> isDue =
+        jobs ->
+            sameColumn(jobs, DISPATCH_QUEUE.SCOPE_KEY)
+                .eq(scopeKey)
+                .and(sameColumn(jobs, DISPATCH_QUEUE.RECONCILE_AT).le(transactionTime));
     Table<?> due =
         firstPerContract(contracts, isDue, DISPATCH_QUEUE.RECONCILE_AT, MAX_JOBS_PER_SCOPE)
             .asTable("due");
@@ -187,12 +221,23 @@ final class ReconciliationSql {
   }
 
   /**
-   * Selects up to {@code limit} jobs of each contract, with one index scan per contract. Only jobs
+   * Selects up to {@code limit} unfinished and as many finished jobs of each contract. Only jobs
    * that await reconciliation qualify. After a failover, a job must be reviewed first, which gives
    * a lost request time to reach the provider.
    */
   private static SelectLimitStep<?> firstPerContract(
-      Table<?> contracts, Condition condition, Field<?> order, int limit) {
+      Table<?> contracts, Function<Table<?>, Condition> condition, Field<?> order, int limit) {
+    var followUps =
+        select(
+                DUE_FOLLOW_UP.SCOPE_KEY,
+                DUE_FOLLOW_UP.CONTRACT_KEY,
+                DUE_FOLLOW_UP.WORK_ID,
+                DUE_FOLLOW_UP.RECONCILE_AT)
+            .from(DUE_FOLLOW_UP)
+            .where(DUE_FOLLOW_UP.CONTRACT_KEY.eq(column(contracts, CONTRACT.CONTRACT_KEY)))
+            .and(condition.apply(DUE_FOLLOW_UP))
+            .orderBy(DUE_FOLLOW_UP.SCOPE_KEY, DUE_FOLLOW_UP.RECONCILE_AT)
+            .limit(inline(limit));
     Table<?> entry =
         select(
                 DISPATCH_QUEUE.SCOPE_KEY,
@@ -204,9 +249,10 @@ final class ReconciliationSql {
             .and(DISPATCH_QUEUE.CONTRACT_KEY.eq(column(contracts, CONTRACT.CONTRACT_KEY)))
             .and(DISPATCH_QUEUE.RECONCILE_AT.isNotNull())
             .and(Conditions.isTrue(DISPATCH_QUEUE.FAILOVER_NO.eq(ServerSql.FAILOVER_NO)))
-            .and(condition)
+            .and(condition.apply(DISPATCH_QUEUE))
             .orderBy(order)
             .limit(inline(limit))
+            .unionAll(followUps)
             .asTable("entry");
     return select(entry.fields()).from(contracts, lateral(entry)).orderBy(column(entry, order));
   }
@@ -217,15 +263,84 @@ final class ReconciliationSql {
         select(row.WORK_ID)
             .from(row)
             .where(isBoundJob(row))
-            .and(Conditions.isTrue(row.LOOKUP_UNTIL.eq(COUNTS_UNTIL)))
+            .and(Conditions.isTrue(row.MOVED.eq(inline(false))))
             .forNoKeyUpdate()
             .skipLocked()
             .asTable("locked");
     return Statement.of(
         update(DISPATCH)
-            .set(DISPATCH.LOOKUP_UNTIL, inline((Instant) null, SQLDataType.INSTANT))
+            .set(DISPATCH.LOOKUP_UNTIL, nullif(DISPATCH.LOOKUP_UNTIL, COUNTS_UNTIL))
+            .set(DISPATCH.LOOKED_UP_AT, NOW)
+            .set(DISPATCH.LOOKUP_RESULT, RESULT.cast(DISPATCH.LOOKUP_RESULT))
             .from(locked)
             .where(isBoundJob(DISPATCH)));
+  }
+
+  private static Statement endFollowUp() {
+    Work row = WORK.as("candidate");
+    Table<?> locked =
+        select(row.WORK_ID)
+            .from(row)
+            .where(isBoundJob(row))
+            .and(row.LOOKUP_UNTIL.eq(COUNTS_UNTIL))
+            .forNoKeyUpdate()
+            .skipLocked()
+            .asTable("locked");
+    return Statement.of(
+        update(WORK)
+            .set(WORK.LOOKUP_UNTIL, inline((Instant) null, SQLDataType.INSTANT))
+            .from(locked)
+            .where(isBoundJob(WORK)));
+  }
+
+  /** Returns the columns of {@link #claim}, but no reference, so that the reconciler searches. */
+  private static Statement claimFollowUp() {
+    Work row = WORK.as("candidate");
+    Table<?> locked =
+        select(row.CONTRACT_KEY)
+            .from(row)
+            .where(isBoundJob(row))
+            .and(StoreSql.epochNo().isNotNull())
+            .and(Conditions.isTrue(row.FOLLOW_UP_AT.le(NOW)))
+            .and(IS_ADMITTED)
+            .forNoKeyUpdate()
+            .skipLocked()
+            .asTable("locked");
+    Field<Double> backoff =
+        least(Times.secondsBetween(WORK.FINISHED_AT, NOW), seconds(MAX_FOLLOW_UP_INTERVAL));
+    Field<Integer> attempts =
+        select(max(PERMIT.ATTEMPT)).from(PERMIT).where(isBoundJob(PERMIT)).asField();
+    return Statement.ofRows(
+        update(WORK)
+            .set(
+                WORK.FOLLOW_UP_AT,
+                Times.plusSeconds(NOW, greatest(Times.seconds(CONTRACT.LEASE_DURATION), backoff)))
+            .from(locked, CONTRACT, SCOPE)
+            .where(isBoundJob(WORK))
+            .and(CONTRACT.CONTRACT_KEY.eq(column(locked, WORK.CONTRACT_KEY)))
+            .and(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))
+            .and(SCOPE.MOVED_AT.isNull())
+            .returning(
+                SCOPE.SCOPE_ID,
+                CONTRACT.NAME,
+                CONTRACT.VERSION,
+                CONTRACT.PAYLOAD_FORMAT,
+                WORK.PAYLOAD,
+                WORK.IDEMPOTENCY_KEY,
+                WORK.PROVIDER_KEY,
+                WORK.HEADERS,
+                inline(null, DISPATCH.REFERENCE).as(DISPATCH.REFERENCE),
+                coalesce(attempts, inline(0)).as(DISPATCH.ATTEMPT),
+                inline((short) 1).as(DISPATCH.RECONCILE_COUNT),
+                WORK.LOOKUP_UNTIL,
+                WORK.EFFECT,
+                WORK.FINISHED_AT,
+                coalesce(WORK.FINAL_STATE.cast(STATE), inline("succeeded")).as(STATE),
+                CLAIMED_AT));
+  }
+
+  private static Field<Double> seconds(Duration duration) {
+    return inline((double) duration.toSeconds());
   }
 
   private static Statement claim() {
@@ -237,7 +352,7 @@ final class ReconciliationSql {
             .and(StoreSql.isOwnJob(row.MOVED))
             .and(Conditions.isTrue(row.FAILOVER_NO.eq(ServerSql.FAILOVER_NO)))
             .and(Conditions.isTrue(row.RECONCILE_AT.le(NOW))) // keeps the lookup on the primary key
-            .and(SessionSettings.customSetting("durable.lookup_admitted").eq(inline("on")))
+            .and(IS_ADMITTED)
             .forNoKeyUpdate()
             .skipLocked()
             .asTable("locked");
@@ -266,12 +381,14 @@ final class ReconciliationSql {
                 DISPATCH.RECONCILE_COUNT,
                 DISPATCH.REVISION,
                 DISPATCH.LOOKUP_UNTIL,
+                DISPATCH.EFFECT,
+                when(IS_PENDING, inline("pending")).otherwise(inline("suspended")).as(STATE),
                 CLAIMED_AT));
   }
 
   /**
    * Returns when to reconcile the job again. The delay doubles each time, and is at least one lease
-   * duration.
+   * duration. A pending job is looked up daily and at its timeout.
    */
   private static Field<Instant> nextReconcileAt() {
     Field<Integer> doublings =
@@ -279,7 +396,10 @@ final class ReconciliationSql {
     Field<Double> factor =
         SessionSettings.function("power", SQLDataType.DOUBLE, inline(2.0), doublings);
     Field<Double> backoff = Times.seconds(CONTRACT.RETRY_INITIAL).times(factor);
-    Field<Double> capped = least(Times.seconds(CONTRACT.RETRY_MAXIMUM), backoff);
-    return Times.plusSeconds(NOW, greatest(Times.seconds(CONTRACT.LEASE_DURATION), capped));
+    Field<Double> longest = seconds(TimeLimits.MAX_LOOKUP_INTERVAL);
+    Field<Double> capped = least(Times.seconds(CONTRACT.RETRY_MAXIMUM), backoff, longest);
+    return when(IS_PENDING, least(DISPATCH.DUE_AT, Times.plusSeconds(NOW, longest)))
+        .otherwise(
+            Times.plusSeconds(NOW, greatest(Times.seconds(CONTRACT.LEASE_DURATION), capped)));
   }
 }

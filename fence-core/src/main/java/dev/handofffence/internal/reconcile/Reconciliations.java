@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Polls for and claims jobs that are due for reconciliation (a call of their reconciler). Such a
@@ -134,7 +135,8 @@ public final class Reconciliations {
       double seconds = Math.min(MAX_DELAY_SECONDS, wait.get(ADMIT_LOOKUP.WAIT_SECONDS));
       delays.put(new Delayed(due.contractKey(), scope), System.nanoTime() + (long) (seconds * 1e9));
     }
-    return results.of(ReconciliationSql.CLAIMED_WORK).stream()
+    return Stream.of(ReconciliationSql.CLAIMED_WORK, ReconciliationSql.CLAIMED_FOLLOW_UP)
+        .flatMap(claim -> results.of(claim).stream())
         .map(row -> new AmbiguousWork(due.workId(), row))
         .findAny();
   }
