@@ -155,6 +155,7 @@ with
       durable.dispatch.leased_at,
       durable.dispatch.lease_expires_at,
       durable.dispatch.lease_owner,
+      durable.dispatch.resend_from,
       durable.dispatch.effect
   ),
   granted as (
@@ -238,6 +239,7 @@ select
   leased.rank,
   leased.leased_at,
   leased.effect,
+  ((leased.resend_from <= leased.leased_at) is true) as is_resend,
   (select d from unnest(cast(
     :part_contract_key
     as bigint[]

@@ -247,6 +247,7 @@ insert into durable.dispatch (
   has_outcome,
   reference,
   repeat_until,
+  resend_from,
   failover_id
 )
 select
@@ -282,6 +283,7 @@ select
   bound.has_outcome,
   bound.reference,
   bound.repeat_until,
+  bound.resend_from,
   bound.failover_id
 from unnest(
   cast(
@@ -413,6 +415,10 @@ from unnest(
     as timestamp with time zone[]
   ),
   cast(
+    :bound_resend_from
+    as timestamp with time zone[]
+  ),
+  cast(
     :bound_failover_id
     as int[]
   )
@@ -449,6 +455,7 @@ from unnest(
   has_outcome,
   reference,
   repeat_until,
+  resend_from,
   failover_id,
   ordinality
 )
@@ -938,6 +945,7 @@ set
   has_outcome = bound.has_outcome,
   reference = bound.reference,
   repeat_until = bound.repeat_until,
+  resend_from = bound.resend_from,
   failover_id = bound.failover_id
 from unnest(
   cast(
@@ -1069,6 +1077,10 @@ from unnest(
     as timestamp with time zone[]
   ),
   cast(
+    :bound_resend_from
+    as timestamp with time zone[]
+  ),
+  cast(
     :bound_failover_id
     as int[]
   )
@@ -1105,6 +1117,7 @@ from unnest(
   has_outcome,
   reference,
   repeat_until,
+  resend_from,
   failover_id,
   ordinality
 )
@@ -1216,6 +1229,7 @@ set
   final_state = cast(bound.final_state as durable.final_state),
   effect = cast(bound.effect as durable.effect),
   finished_at = bound.finished_at,
+  follow_up_at = bound.follow_up_at,
   deadline_at = bound.deadline_at,
   not_before = bound.not_before,
   cancel_requested_at = bound.cancel_requested_at,
@@ -1246,6 +1260,10 @@ from unnest(
   ),
   cast(
     :bound_finished_at
+    as timestamp with time zone[]
+  ),
+  cast(
+    :bound_follow_up_at
     as timestamp with time zone[]
   ),
   cast(
@@ -1298,6 +1316,7 @@ from unnest(
   final_state,
   effect,
   finished_at,
+  follow_up_at,
   deadline_at,
   not_before,
   cancel_requested_at,
