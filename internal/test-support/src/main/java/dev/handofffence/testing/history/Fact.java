@@ -238,6 +238,20 @@ sealed interface Fact {
     }
   }
 
+  /**
+   * A lookup found no effect.
+   *
+   * @param isProof false if the reconciler has only found nothing
+   */
+  record EmptyLookup(Instant at, boolean isProof) implements Fact {}
+
+  /**
+   * A claim whose last report says that it may have sent.
+   *
+   * @param at when the job was claimed
+   */
+  record Request(Instant at, int generation, boolean isAnswered) implements Fact {}
+
   /** A {@code handoff} row. */
   record HandoffRecord(Instant at, int generation) implements Fact {}
 

@@ -497,7 +497,16 @@ public enum Rule {
           .filter(
               pair -> !work.isReleasedForItsDeclaration(pair.next()) && !work.isReopenedAfter(pair))
           .filter(pair -> !work.has(WrongResolution.class))
+          .filter(pair -> !work.isMissedBetween(pair.first().at(), pair.next().at()))
           .map(ConsecutiveClaims::next);
+    }
+  },
+
+  /** Detects a second request that only an empty lookup has permitted. */
+  ONE_RESEND("permits one more request in the job's life") {
+    @Override
+    Stream<? extends Fact> findViolations(WorkHistory work) {
+      return work.resends().skip(1);
     }
   },
 

@@ -139,6 +139,24 @@ final class StoreReader {
       WINDOW runs AS (PARTITION BY s.scope_key, s.name, planned > s.changed_at)
       """;
 
+  private static final String EMPTY_LOOKUPS =
+      """
+      SELECT *, kind <> 'not_found' AS is_proof FROM durable.outcome
+      WHERE kind IN ('not_found', 'absent', 'rejected') AND reference IS NULL AND source IN ('reconciler', 'operator')
+      """;
+
+  /** Selects the claims that may have sent. A late report replaces the one in the permit. */
+  private static final String REQUESTS =
+      """
+      SELECT p.*, last.kind <> 'unanswered' AS is_answered
+      FROM durable.permit p,
+      LATERAL (SELECT coalesce((SELECT o.kind FROM durable.outcome o
+                                WHERE (o.scope_key, o.work_id, o.lease_generation) = (p.scope_key, p.work_id, p.lease_generation)
+                                  AND o.source = 'worker'
+                                ORDER BY o.entry DESC LIMIT 1), p.report)) last (kind)
+      WHERE last.kind <> 'not_sent'
+      """;
+
   private final Connection superuser;
   private final BiConsumer<@Nullable UUID, Fact> facts;
   private final Map<Long, Contract> contracts = new HashMap<>();
@@ -180,6 +198,19 @@ final class StoreReader {
             add(
                 row,
                 new Fact.HandoffRecord(time(row, "recorded_at"), row.getInt("lease_generation"))));
+    forEachRow(
+        EMPTY_LOOKUPS,
+        row ->
+            add(row, new Fact.EmptyLookup(time(row, "recorded_at"), row.getBoolean("is_proof"))));
+    forEachRow(
+        REQUESTS,
+        row ->
+            add(
+                row,
+                new Fact.Request(
+                    time(row, "granted_at"),
+                    row.getInt("lease_generation"),
+                    row.getBoolean("is_answered"))));
     forEachRow(RECOVERIES, row -> add(row, recovered(row)));
     forEachRow(
         "SELECT * FROM durable.failover WHERE NOT sends_intact",

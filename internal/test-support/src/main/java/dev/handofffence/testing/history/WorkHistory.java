@@ -338,6 +338,39 @@ record WorkHistory(UUID id, List<Fact> facts) {
             .anyMatch(earlier -> declared(claim.generation()).anyMatch(earlier::differsFrom));
   }
 
+  /** Returns whether a reconciler found nothing in this interval. */
+  boolean isMissedBetween(Instant from, Instant until) {
+    return emptyLookups(from, until).anyMatch(lookup -> !lookup.isProof());
+  }
+
+  private Stream<Fact.EmptyLookup> emptyLookups(Instant from, Instant until) {
+    return all(Fact.EmptyLookup.class)
+        .filter(lookup -> lookup.at().isAfter(from) && !lookup.at().isAfter(until));
+  }
+
+  /** Returns the requests that repeated an unanswered one with neither a proof nor a live key. */
+  Stream<Fact.Request> resends() {
+    List<Fact.Request> requests =
+        all(Fact.Request.class).sorted(Comparator.comparing(Fact.Request::generation)).toList();
+    return IntStream.range(1, requests.size())
+        .filter(i -> isResend(requests.get(i - 1), requests.get(i)))
+        .mapToObj(requests::get);
+  }
+
+  private boolean isResend(Fact.Request first, Fact.Request next) {
+    boolean isProtected =
+        declared(first.generation())
+            .anyMatch(
+                each ->
+                    each.isRepeatable()
+                        && (each.window() == null
+                            || next.at().isBefore(first.at().plus(each.window()))));
+    return !first.isAnswered()
+        && !isProtected
+        && isMissedBetween(first.at(), next.at())
+        && emptyLookups(first.at(), next.at()).noneMatch(Fact.EmptyLookup::isProof);
+  }
+
   /** Returns whether the first attempt reported, after the second claim, that it may have sent. */
   boolean isReopenedAfter(ConsecutiveClaims pair) {
     return all(Evidence.class)
@@ -365,6 +398,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
     Stream<Instant> windowEnds =
         permits("unresolved")
             .filter(first -> first.generation() < repeat.generation())
+            .filter(first -> !isMissedBetween(first.at(), repeat.at()))
             .flatMap(
                 first ->
                     Stream.concat(declared(first.generation()), declared(repeat.generation()))

@@ -186,6 +186,10 @@ class RuleTest {
         ambiguous("reconcile_before_retry").and(permit(2, 2, "unresolved", 160, 200)),
         ambiguous("provider_keyed").and(permit(2, 2, "unresolved", 160, 200)));
     rule(
+        Rule.ONE_RESEND,
+        sentThrice(new Fact.EmptyLookup(at(250), false)),
+        sentThrice(new Fact.EmptyLookup(at(250), true)));
+    rule(
         Rule.REPEAT_FITS_THE_WINDOW,
         ambiguous("provider_keyed").and(permit(2, 2, "unresolved", 5_010, 5_100)),
         ambiguous("provider_keyed").and(permit(2, 2, "unresolved", 5_009, 5_100)));
@@ -411,6 +415,16 @@ class RuleTest {
             .and(permit(2, 2, secondState, 160, 200));
 
     assertThat(violates(Rule.AMBIGUOUS_EFFECT_IS_NOT_REPEATED, job)).isEqualTo(isViolation);
+  }
+
+  private static HistoryBuilder sentThrice(Fact secondLookup) {
+    return ambiguous("reconcile_before_retry")
+        .and(
+            new Fact.Request(at(10), 1, false),
+            new Fact.EmptyLookup(at(150), false),
+            new Fact.Request(at(160), 2, false),
+            secondLookup,
+            new Fact.Request(at(260), 3, false));
   }
 
   @ParameterizedTest
