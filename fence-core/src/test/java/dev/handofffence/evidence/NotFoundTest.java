@@ -3,6 +3,7 @@ package dev.handofffence.evidence;
 import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
 import static dev.handofffence.WorkState.CANCELED;
+import static dev.handofffence.WorkState.READY;
 import static dev.handofffence.WorkState.SUCCEEDED;
 import static dev.handofffence.WorkState.SUSPENDED;
 import static dev.handofffence.evidence.Bank.Reply.PAY;
@@ -36,7 +37,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests when a reconciler's "not found" rules out the effect, with default settings. */
+/** Tests when a reconciler's "not found" is conclusive, with default settings. */
 class NotFoundTest {
 
   private static final Duration DELAY = ofMinutes(5);
@@ -52,10 +53,10 @@ class NotFoundTest {
   }
 
   @Test
-  void senderThatReportedBack_isRuledOutOnceTheDelayHasPassed() {
+  void senderThatReportedBack_isGivenUpOnceTheDelayHasPassed() {
     shop.attempt(ORDER, TIME_OUT);
 
-    assertRuledOutAfter(DELAY);
+    assertReadyAfter(DELAY);
 
     shop.run();
     assertThat(shop.bank.charges(ORDER)).isOne();
@@ -131,7 +132,7 @@ class NotFoundTest {
     shop.lookupDelay = LookupDelay.atMost(Duration.ofDays(2));
     shop.deploy(Shop.contract(RECONCILE_BEFORE_RETRY));
 
-    assertRuledOutAfter(Duration.ofDays(2));
+    assertReadyAfter(Duration.ofDays(2));
   }
 
   @ParameterizedTest
@@ -151,7 +152,7 @@ class NotFoundTest {
     resume.accept(reply);
     assertThat(shop.view(ORDER).awaitedWorker()).isEmpty();
     if (reply == TIME_OUT) {
-      assertRuledOutAfter(DELAY);
+      assertReadyAfter(DELAY);
     }
     shop.settle();
 
@@ -162,23 +163,28 @@ class NotFoundTest {
 
   /** Nobody knows when the sender died, so the delay starts when a lookup first misses it. */
   @Test
-  void deadSender_isRuledOutOneDelayAfterItWasSeenToBeGone() {
+  void deadSender_isGivenUpOneDelayAfterItWasSeenToBeGone() {
     killInSend();
     runAfter(Duration.ofHours(1)); // recovers the lease
     runAfter(Duration.ofHours(1));
 
     assertThat(shop.view(ORDER).awaitedWorker()).isEmpty();
     assertThat(shop.view(ORDER).suspendReason()).contains(RECONCILIATION_REQUIRED);
-    assertRuledOutAfter(DELAY);
+    assertReadyAfter(DELAY);
+
+    shop.settle();
+    runAfter(Duration.ofDays(2));
+    assertThat(shop.state(ORDER)).isEqualTo(SUCCEEDED);
+    assertThat(shop.conflicts(ORDER)).isEmpty();
   }
 
   @Test
-  void deadSender_isNotRuledOutBeforeItsTimeLimitHasPassed() {
+  void deadSender_isNotGivenUpBeforeItsTimeLimitHasPassed() {
     shop.deploy(Shop.contract(RECONCILE_BEFORE_RETRY).sendTimeLimit(ofMinutes(20)));
     killInSend();
     runAfter(Duration.ofHours(1));
 
-    assertRuledOutAfter(ofMinutes(20).plus(DELAY));
+    assertReadyAfter(ofMinutes(20).plus(DELAY));
   }
 
   @Test
@@ -197,7 +203,7 @@ class NotFoundTest {
     }
     shop.runLater();
 
-    assertRuledOutAfter(DELAY);
+    assertReadyAfter(DELAY);
   }
 
   @Test
@@ -237,6 +243,7 @@ class NotFoundTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void stoppedJob_isCanceledOnlyAfterItsSenderHasReported(boolean disablesScope) {
+    shop.deploy(PROVIDER_KEYED);
     shop.enqueue(ORDER);
     Consumer<Reply> resume = shop.freezeInSend(ORDER);
     if (disablesScope) {
@@ -277,7 +284,7 @@ class NotFoundTest {
     shop.failOver();
     shop.run();
 
-    assertRuledOutAfter(LEASE.plus(DELAY));
+    assertReadyAfter(LEASE.plus(DELAY));
     shop.enqueue("new");
     shop.run();
     shop.run();
@@ -304,13 +311,13 @@ class NotFoundTest {
   }
 
   /** A lookup shortly before the given time proves nothing, and the next follows at that time. */
-  private void assertRuledOutAfter(Duration wait) {
+  private void assertReadyAfter(Duration wait) {
     runAfter(LEASE);
     runAfter(wait.minus(LEASE).minusSeconds(1));
-    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+    assertThat(shop.state(ORDER)).isEqualTo(SUSPENDED);
 
     runAfter(ofSeconds(2));
-    assertThat(shop.effect(ORDER)).isEqualTo(Effect.NO);
+    assertThat(shop.state(ORDER)).isEqualTo(READY);
   }
 
   private void runAfter(Duration wait) {

@@ -20,6 +20,7 @@ import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkReconciler;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.WorkState;
 import dev.handofffence.evidence.Bank.Operation;
@@ -109,6 +110,9 @@ final class Shop implements AutoCloseable {
 
   /** Whether the executor of new workers has a reconciler. */
   boolean reconciles;
+
+  /** The reconciler of new workers. */
+  WorkReconciler<String, String> reconciler = (work, cancellation) -> lookUp(work);
 
   /** What the reconciler returns if the bank has no operation. */
   volatile Evidence<String> ifAbsent = Evidence.notApplied();
@@ -579,7 +583,7 @@ final class Shop implements AutoCloseable {
             .execute(new Charge(beforeSend))
             .account(scope -> declaredAccount);
     if (withReconciler && deployed.providerSafety() != ProviderSafety.MANUAL_RESOLUTION) {
-      definition = definition.reconcile(lookupDelay, (work, cancellation) -> lookUp(work));
+      definition = definition.reconcile(lookupDelay, reconciler);
     }
     return handlesCompletion ? definition.onCompletion(this::onCompletion) : definition;
   }

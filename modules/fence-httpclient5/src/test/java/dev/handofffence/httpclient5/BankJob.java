@@ -8,6 +8,7 @@ import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExit;
 import java.time.Duration;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.apache.hc.client5.http.impl.classic.HttpClients;
 import org.springframework.http.client.HttpComponentsClientHttpRequestFactory;
 import org.springframework.web.client.RestClient;
@@ -51,8 +52,7 @@ final class BankJob {
             .uri("/transfers?reference={key}", work.providerKey())
             .retrieve()
             .body(Transfer[].class);
-    return found.length == 0
-        ? Evidence.notFound()
-        : Evidence.applied(found[0].id()).reference(found[0].id());
+    return Evidence.allOf(
+        Stream.of(found).map(each -> Evidence.applied(each.id()).reference(each.id())).toList());
   }
 }

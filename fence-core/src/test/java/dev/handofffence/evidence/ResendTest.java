@@ -1,0 +1,451 @@
+package dev.handofffence.evidence;
+
+import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
+import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
+import static dev.handofffence.WorkState.PENDING;
+import static dev.handofffence.WorkState.READY;
+import static dev.handofffence.WorkState.SUCCEEDED;
+import static dev.handofffence.evidence.Bank.Reply.DECLINE;
+import static dev.handofffence.evidence.Bank.Reply.PAY_THEN_TIME_OUT;
+import static dev.handofffence.evidence.Bank.Reply.TIME_OUT;
+import static dev.handofffence.evidence.Bank.Reply.UNAVAILABLE;
+import static dev.handofffence.evidence.Shop.ORDER;
+import static dev.handofffence.operator.WorkConflict.Kind.DUPLICATE_EFFECT;
+import static dev.handofffence.operator.WorkConflict.Kind.POSSIBLE_DUPLICATE;
+import static java.time.Duration.ofDays;
+import static java.time.Duration.ofHours;
+import static java.time.Duration.ofMinutes;
+import static java.time.Duration.ofSeconds;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
+
+import dev.handofffence.Effect;
+import dev.handofffence.Evidence;
+import dev.handofffence.Limit;
+import dev.handofffence.Problem;
+import dev.handofffence.Provider;
+import dev.handofffence.RetryPolicy;
+import dev.handofffence.Work;
+import dev.handofffence.WorkExit;
+import dev.handofffence.evidence.Bank.Reply;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.SuspendReason;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.store.RetentionPolicy;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests what an empty lookup permits when the bank is slower than declared. Default settings. */
+class ResendTest {
+
+  @AutoClose private final Shop shop = new Shop();
+
+  /** What the reconciler was given in each call. */
+  private final List<Work<String, String>> lookups = new CopyOnWriteArrayList<>();
+
+  /** While the bank only queues transfers, its search does not show them. */
+  private volatile boolean isQueueing = true;
+
+  private volatile boolean isSearchDown;
+
+  @BeforeEach
+  void useTheDocumentedReconciler() {
+    shop.deploy(RECONCILE_BEFORE_RETRY);
+    shop.reconciles = true;
+    shop.reconciler =
+        (work, cancellation) -> {
+          lookups.add(work);
+          if (isSearchDown) {
+            throw new Bank.UnavailableException();
+          }
+          return Evidence.allOf(
+              shop.bank.search(work.providerKey()).stream()
+                  .filter(each -> !isQueueing)
+                  .map(Shop::evidence)
+                  .toList());
+        };
+  }
+
+  @Test
+  void outage_causesOneResendAndAConflict() {
+    shop.enqueue(
+        ORDER, request -> request.retryPolicy(RetryPolicy.during(ofMinutes(15))), timeouts());
+
+    run(24, ofSeconds(301));
+    assertThat(shop.bank.charges(ORDER)).isEqualTo(2);
+    assertNeedsAPerson();
+    assertThat(shop.retry(shop.byId(ORDER)).refused()).containsOnlyKeys(Problem.EVIDENCE_REQUIRED);
+    assertThat(shop.details(ORDER).history()).hasSizeLessThan(15);
+
+    isQueueing = false;
+    shop.settle();
+    assertThat(shop.callbacks(ORDER)).containsExactly(new Shop.Notification(SUCCEEDED, Effect.YES));
+    assertThat(shop.conflicts(ORDER)).containsExactly(DUPLICATE_EFFECT);
+  }
+
+  @Test
+  @Tag("scale")
+  void outage_with200Jobs() {
+    List<String> orders = IntStream.range(0, 200).mapToObj(i -> "order-" + i).toList();
+    orders.forEach(order -> shop.enqueue(order, timeouts()));
+
+    run(24, ofSeconds(301));
+    isQueueing = false;
+    orders.forEach(shop.bank::reply);
+    run(24, ofMinutes(15));
+
+    assertThat(orders)
+        .allSatisfy(
+            order -> {
+              assertThat(shop.bank.charges(order)).isBetween(1L, 2L);
+              assertThat(shop.callbacks(order))
+                  .containsExactly(new Shop.Notification(SUCCEEDED, Effect.YES));
+              assertThat(
+                      shop.details(order).history().stream()
+                          .filter(entry -> entry.event().equals("conflict"))
+                          .count())
+                  .isEqualTo(shop.bank.charges(order) - 1);
+            });
+  }
+
+  enum Stop {
+    ATTEMPTS,
+    DEADLINE,
+    CANCELLATION,
+    DENIAL,
+    DISABLED_SCOPE
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void jobThatStops_doesNotReportNo(Stop stop) {
+    Instant now = Instant.now();
+    shop.enqueue(
+        ORDER,
+        request ->
+            switch (stop) {
+              case ATTEMPTS -> request.retryPolicy(RetryPolicy.maxAttempts(1));
+              case DEADLINE -> request.deadline(now.plus(ofHours(10)));
+              case CANCELLATION, DENIAL, DISABLED_SCOPE -> request;
+            },
+        PAY_THEN_TIME_OUT);
+    shop.run();
+    shop.runLater();
+    switch (stop) {
+      case ATTEMPTS, DEADLINE -> shop.advance(ofDays(1));
+      case CANCELLATION -> shop.cancel(ORDER);
+      case DENIAL -> shop.authorized = false;
+      case DISABLED_SCOPE -> shop.disableScope();
+    }
+
+    shop.settle();
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+    assertThat(shop.view(ORDER).suspendReason())
+        .contains(
+            stop == Stop.DISABLED_SCOPE ? SuspendReason.SCOPE_DISABLED : SuspendReason.NOT_FOUND);
+    assertThat(shop.details(ORDER).permits()).hasSize(stop == Stop.DENIAL ? 2 : 1);
+
+    isQueueing = false;
+    shop.runLater();
+    assertPaidOnce();
+  }
+
+  @Test
+  void resendThatWaited_isLookedUpFirst() {
+    permitResend(PAY_THEN_TIME_OUT);
+    isQueueing = false;
+
+    shop.runLater();
+
+    assertPaidOnce();
+  }
+
+  @Test
+  void declineThatAppearsBeforeTheResend_failsTheJob() {
+    permitResend(PAY_THEN_TIME_OUT);
+    shop.bank.first(ORDER).decline();
+    isQueueing = false;
+
+    shop.settle();
+
+    assertThat(shop.bank.requests(ORDER)).isOne();
+    assertThat(shop.work(ORDER).code()).contains("card_declined");
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.NO);
+  }
+
+  @Test
+  void withoutAnEmptyLookup_theResendWaits() {
+    permitResend(PAY_THEN_TIME_OUT);
+    isSearchDown = true;
+    shop.runLater();
+    assertThat(shop.work(ORDER).code()).contains("lookup_failed");
+
+    isSearchDown = false;
+    shop.reconciles = false;
+    shop.runLater();
+
+    shop.reconciles = true;
+    isQueueing = false;
+    shop.bank.first(ORDER).status = Bank.Status.PROCESSING;
+    shop.runLater();
+    assertThat(shop.work(ORDER).code()).contains("lookup_inconclusive");
+
+    shop.bank.first(ORDER).pay();
+    shop.runLater();
+    assertPaidOnce();
+  }
+
+  @Test
+  void unsentAttemptsAndLosses_doNotUseUpTheResend() {
+    isQueueing = false;
+    shop.enqueue(ORDER, TIME_OUT, UNAVAILABLE);
+    shop.rotateEpoch();
+    run(6, ofMinutes(15));
+    assertThat(shop.bank.requests(ORDER)).isEqualTo(3);
+    assertThat(shop.state(ORDER)).isEqualTo(SUCCEEDED);
+
+    shop.acknowledgeFailover();
+    shop.attempt("other", TIME_OUT);
+    shop.runLater();
+    shop.rotateEpoch();
+    shop.settle();
+    assertThat(shop.state("other")).isEqualTo(SUCCEEDED);
+  }
+
+  @Test
+  void failoversAndOperators_doNotRenewTheResend() {
+    permitResend(TIME_OUT, TIME_OUT, TIME_OUT);
+    shop.run();
+    shop.rotateEpoch();
+    shop.settle();
+    assertThat(shop.bank.requests(ORDER)).isEqualTo(2);
+    assertNeedsAPerson();
+
+    shop.resolve(shop.byId(ORDER), Evidence.notApplied());
+    shop.settle();
+    assertThat(shop.bank.requests(ORDER)).isEqualTo(3);
+    assertNeedsAPerson();
+  }
+
+  @Test
+  void operatorsRetry_usesTheResendOfAJobThatHasStopped() {
+    isQueueing = false;
+    shop.enqueue(ORDER, request -> request.retryPolicy(RetryPolicy.maxAttempts(1)), TIME_OUT);
+    shop.settle();
+    assertNeedsAPerson();
+
+    shop.retry(shop.byId(ORDER));
+    shop.settle();
+
+    assertPaidOnce();
+  }
+
+  @Test
+  void keyedJob_isResentOnceAfterItsWindow() {
+    shop.deploy(PROVIDER_KEYED);
+    shop.attempt(ORDER, timeouts());
+    shop.advance(ofDays(2));
+    run(5, ofMinutes(15));
+    assertThat(shop.bank.requests(ORDER))
+        .as("the key protects repeats of the resend")
+        .isGreaterThan(2);
+
+    run(4, ofDays(2));
+
+    assertThat(shop.bank.charges(ORDER)).isEqualTo(2);
+    assertNeedsAPerson();
+  }
+
+  @Test
+  void lookupsWithinTheWindow_doNotExtendIt() {
+    shop.deploy(PROVIDER_KEYED);
+    shop.enqueue(ORDER);
+    shop.run(
+        work ->
+            work.handOff(tx -> true)
+                .thenSend(
+                    key -> {
+                      shop.bank.create(ORDER, key, Bank.Status.PAID);
+                      return WorkExit.reconcile("stored_error");
+                    }));
+    shop.runLater();
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.NO);
+
+    isQueueing = false;
+    run(1, ofDays(2));
+
+    assertThat(shop.bank.charges(ORDER)).isOne();
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"TIME_OUT", "PAY_THEN_TIME_OUT"})
+  void declinedResend_saysNothingAboutTheFirstRequest(Reply first) {
+    permitResend(first, DECLINE);
+    shop.run();
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+
+    isQueueing = false;
+    shop.settle();
+
+    assertThat(shop.effect(ORDER)).isEqualTo(first == TIME_OUT ? Effect.NO : Effect.YES);
+    assertThat(shop.bank.requests(ORDER)).isEqualTo(2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void oneOperationForTwoUnansweredRequests_callsAPerson(boolean isDeclined) {
+    permitResend(PAY_THEN_TIME_OUT, TIME_OUT);
+    shop.run();
+    shop.bank.first(ORDER).status = isDeclined ? Bank.Status.DECLINED : Bank.Status.PAID;
+    isQueueing = false;
+
+    shop.settle();
+
+    if (isDeclined) {
+      assertNeedsAPerson();
+    } else {
+      assertThat(shop.conflicts(ORDER)).containsExactly(POSSIBLE_DUPLICATE);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"TIME_OUT, PAY", "PAY_THEN_TIME_OUT, PAY", "PAY_THEN_TIME_OUT, ACCEPT"})
+  void successfulResend_isFollowedUpOnceAfterTheDelay(Reply first, Reply second) {
+    shop.deploy(
+        Shop.contract(RECONCILE_BEFORE_RETRY)
+            .provider(Provider.named("bank").limit(Limit.concurrency(1))));
+    permitResend(first, second);
+    shop.run();
+    if (second == Reply.ACCEPT) {
+      shop.webhook(shop.bank.operations(ORDER).get(1).pay());
+    }
+    isQueueing = false;
+    lookups.clear();
+
+    run(1, ofSeconds(299));
+    assertThat(lookups).isEmpty();
+    assertThat(shop.conflicts(ORDER)).isEmpty();
+    run(1, ofSeconds(2));
+    assertThat(lookups).hasSize(1);
+    run(1, ofDays(2));
+
+    assertThat(lookups)
+        .extracting(Work::state, Work::reference)
+        .containsExactly(tuple(SUCCEEDED, Optional.empty()));
+    assertThat(shop.conflicts(ORDER))
+        .isEqualTo(first == TIME_OUT ? List.of() : List.of(DUPLICATE_EFFECT));
+    assertThat(shop.callbacks(ORDER)).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void followUpWithoutAnAnswer_becomesAConflictAfterADay(boolean fails) {
+    permitResend(TIME_OUT);
+    shop.run();
+    isSearchDown = fails;
+
+    run(2, ofHours(11));
+    assertThat(shop.conflicts(ORDER)).isEmpty();
+    run(1, ofHours(11));
+    assertThat(shop.conflicts(ORDER)).containsExactly(POSSIBLE_DUPLICATE);
+
+    lookups.clear();
+    run(1, ofDays(1));
+    assertThat(lookups).isEmpty();
+  }
+
+  @Test
+  void overdueFollowUp_isReportedAndKeepsTheJob() {
+    isQueueing = false;
+    permitResend(TIME_OUT);
+    shop.run();
+
+    purgeAfter(ofDays(2));
+    assertThat(shop.work(ORDER).isPurged()).isFalse();
+    assertThat(shop.store.operator().failingCalls(WorkFilter.all(), 10)).hasSize(1);
+    assertThatThrownBy(
+            () ->
+                shop.store.workStore().eraseWork(Store.SCOPE, Shop.CONTRACT, ORDER, Payment.AUDIT))
+        .hasMessageContaining("follow-up lookup");
+
+    shop.run();
+    purgeAfter(ofHours(2));
+    assertThat(shop.work(ORDER).isPurged()).isTrue();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PAID", "DECLINED"})
+  void pendingJob_isLookedUpDailyAndNeverResent(Bank.Status outcome) {
+    shop.attempt(ORDER, Reply.ACCEPT);
+
+    run(4, ofHours(12));
+    assertThat(lookups).extracting(Work::state).containsExactly(PENDING, PENDING);
+    assertThat(shop.state(ORDER)).isEqualTo(PENDING);
+
+    isQueueing = false;
+    shop.bank.first(ORDER).status = outcome;
+    run(1, ofDays(1));
+    assertThat(shop.effect(ORDER)).isEqualTo(outcome == Bank.Status.PAID ? Effect.YES : Effect.NO);
+    assertThat(shop.bank.requests(ORDER)).isOne();
+  }
+
+  @Test
+  void severalOperations_needReferencesAndAReconciler() {
+    shop.attempt(ORDER, TIME_OUT);
+    Evidence<String> unnamed = Evidence.applied("receipt");
+    Evidence<String> two = Evidence.allOf(List.of(unnamed.reference("a"), unnamed.reference("b")));
+
+    assertThatThrownBy(() -> Evidence.allOf(List.of(unnamed)))
+        .hasMessageContainingAll("DUR100", "reference");
+    assertThatThrownBy(() -> shop.resolve(shop.byId(ORDER), two))
+        .hasMessageContainingAll("DUR100", "only a reconciler");
+  }
+
+  private static Reply[] timeouts() {
+    return Collections.nCopies(100, PAY_THEN_TIME_OUT).toArray(Reply[]::new);
+  }
+
+  private void permitResend(Reply... replies) {
+    shop.attempt(ORDER, replies);
+    shop.runLater();
+    assertThat(shop.state(ORDER)).isEqualTo(READY);
+  }
+
+  private void run(int times, Duration interval) {
+    for (int i = 0; i < times; i++) {
+      shop.advance(interval);
+      shop.run();
+    }
+  }
+
+  private void purgeAfter(Duration wait) {
+    shop.advance(wait);
+    shop.store.workStore().purge(RetentionPolicy.of(ofHours(1), ofDays(400)), ofMinutes(5));
+  }
+
+  private void assertNeedsAPerson() {
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+    assertThat(shop.view(ORDER).suspendReason()).contains(SuspendReason.NOT_FOUND);
+  }
+
+  private void assertPaidOnce() {
+    assertThat(shop.bank.charges(ORDER)).isOne();
+    assertThat(shop.callbacks(ORDER)).containsExactly(new Shop.Notification(SUCCEEDED, Effect.YES));
+    assertThat(shop.conflicts(ORDER)).isEmpty();
+  }
+}
