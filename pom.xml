@@ -98,6 +98,7 @@
     <postgresql.version>42.7.14</postgresql.version>
     <slf4j.version>2.0.20</slf4j.version>
     <spring.version>7.0.10</spring.version>
+    <micrometer.version>1.15.12</micrometer.version><!-- only for the soak test -->
     <spring-boot.version>3.5.16</spring-boot.version><!-- oldest supported release line -->
     <spring-boot-4.version>4.2.0</spring-boot-4.version><!-- newest supported release line -->
     <testcontainers.version>2.0.5</testcontainers.version>

@@ -116,6 +116,18 @@
       <artifactId>test-support</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- The soak test evaluates the alert rules on the real gauges. -->
+    <dependency>
+      <groupId>dev.handofffence</groupId>
+      <artifactId>fence-telemetry</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.micrometer</groupId>
+      <artifactId>micrometer-registry-prometheus</artifactId>
+      <version>${micrometer.version}</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -11,8 +11,9 @@ import java.util.List;
 /** The providers' API. It loses requests and responses, but never says anything untrue. */
 record Bank(Shop shop) {
 
-  /** The longest lag of a search. It is shorter than the default "not found" delay. */
-  private static final Duration SEARCH_LAG = Duration.ofMinutes(4);
+  /** How long a search misses an unanswered request. The last lag exceeds the declared delay. */
+  private static final List<Duration> SEARCH_LAGS =
+      List.of(Duration.ZERO, Reconciler.DELAY.minusMinutes(1), Duration.ofHours(30));
 
   /** What happens to a request. */
   private enum Fate {
@@ -66,10 +67,9 @@ record Bank(Shop shop) {
   }
 
   private Operation create(Order order, Request request, Fate fate) {
-    boolean lags = fate != Fate.ANSWERED && order.random.nextBoolean();
+    Duration lag = fate == Fate.ANSWERED ? Duration.ZERO : Shop.pick(SEARCH_LAGS, order.random);
     Status status = shop.hasFaults ? Shop.pick(STATUSES, order.random) : Status.PAID;
-    Operation operation =
-        order.records.create(request, shop.now().plus(lags ? SEARCH_LAG : Duration.ZERO), status);
+    Operation operation = order.records.create(request, shop.now(), lag, status);
     operation.answersWithError = fate == Fate.ERROR_STORED;
     announce(order, operation);
     return operation;

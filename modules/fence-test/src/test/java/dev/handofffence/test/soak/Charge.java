@@ -30,6 +30,8 @@ import org.jooq.DSLContext;
 record Charge(Shop shop, Deployment deployment, Endpoint endpoint, StalledWorker.Stall stall)
     implements ProviderAdapter<String, String> {
 
+  static final Duration LONG_PENDING_TIMEOUT = Duration.ofDays(21);
+
   WorkDefinition<String, String> definition() {
     WorkDefinition<String, String> definition =
         WorkDefinition.of(deployment.contract())
@@ -40,8 +42,7 @@ record Charge(Shop shop, Deployment deployment, Endpoint endpoint, StalledWorker
             ? definition.onCompletionBatch(this::onCompletionBatch)
             : definition.onCompletion(this::onCompletion);
     return deployment.reconciles()
-        ? definition.reconcile(
-            LookupDelay.atMost(Duration.ofMinutes(5)), new Reconciler(shop, endpoint))
+        ? definition.reconcile(LookupDelay.atMost(Reconciler.DELAY), new Reconciler(shop, endpoint))
         : definition;
   }
 
@@ -72,6 +73,7 @@ record Charge(Shop shop, Deployment deployment, Endpoint endpoint, StalledWorker
     order.runningAttempts.incrementAndGet();
     try {
       order.meet(endpoint);
+      order.endpoints.add(endpoint);
       shop.failovers.noteClaim(order, endpoint);
       stall.at(Point.BEFORE_HANDOFF, order);
       boolean wasCanceled = order.isCanceled();
@@ -107,7 +109,9 @@ record Charge(Shop shop, Deployment deployment, Endpoint endpoint, StalledWorker
     }
     String reference = operation.reference;
     return switch (status) {
-      case PROCESSING -> WorkExit.pending(reference, Duration.ofDays(2));
+      case PROCESSING ->
+          WorkExit.pending(
+              reference, order.random.nextBoolean() ? Duration.ofDays(2) : LONG_PENDING_TIMEOUT);
       case PAID ->
           order.namesOperations
               ? WorkExit.succeeded(reference, reference)

@@ -6,6 +6,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.test.soak.Operation.Status;
+import dev.handofffence.test.soak.Told.Mark;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -68,11 +69,13 @@ final class Failovers {
   void lossy(Runnable traffic, Runnable pause) {
     // Only a background worker tells the store which contracts have a reconciler.
     new Instance(shop, "background").stop();
+    shop.oracle.observe();
     List<Deployment> reconciled = shop.deployments.stream().filter(Deployment::reconciles).toList();
     shop.database.startStandby();
     stopReplication();
     traffic.run();
     promote("lossy");
+    doubtFinishedJobs();
     pause.run();
     List<Order> reported = new ArrayList<>();
     for (Order order : lostOrders()) {
@@ -88,7 +91,7 @@ final class Failovers {
     pause.run();
     shop.runWorker();
     shop.oracle.check();
-    shop.operator().failovers().acknowledge(latestUnacknowledged().id(), Operator.AUDIT);
+    acknowledge();
     // Evidence without a job protects these orders even after the replay period.
     pause.run();
     reported.forEach(shop::enqueue);
@@ -109,11 +112,12 @@ final class Failovers {
     shop.journal.count("epoch rotations");
     exposeOrders();
     shop.store().rotateEpoch(AuditInfo.reason("soak").actor("operator"));
+    doubtFinishedJobs();
     shop.restart();
     shop.oracle.forgetJobs();
     shop.oracle.check();
     if (mayHaveLostData) {
-      shop.operator().failovers().acknowledge(latestUnacknowledged().id(), Operator.AUDIT);
+      acknowledge();
     } else {
       shop.operator().failovers().confirmNoDataLoss(latestUnacknowledged().id(), Operator.AUDIT);
     }
@@ -182,6 +186,20 @@ final class Failovers {
       }
     }
     shop.enqueue(order);
+  }
+
+  private void doubtFinishedJobs() {
+    shop.orders()
+        .forEach(it -> it.mark(Mark.DOUBTED_BY_FAILOVER, it.has(Mark.FINISHED_WITHOUT_EFFECT)));
+  }
+
+  /** The finished jobs that a failover has made ambiguous share its alert, until this call. */
+  private void acknowledge() {
+    int id = latestUnacknowledged().id();
+    if (!Alerts.of(shop.operator()).fires("FenceFailoverDetected")) {
+      shop.journal.fail("a failover raises no alert");
+    }
+    shop.operator().failovers().acknowledge(id, Operator.AUDIT);
   }
 
   private void exposeOrders() {

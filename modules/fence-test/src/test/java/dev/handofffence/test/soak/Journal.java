@@ -28,6 +28,8 @@ final class Journal {
   private final Instant start;
   private final Map<String, Long> totals;
   private final List<Entry> entries = new ArrayList<>();
+  private final Set<Entry> counted = new HashSet<>();
+  private final List<String> storeViolations = new ArrayList<>();
   private final Set<Order> changedOrders = new HashSet<>();
   private final Map<String, Map<Order, List<String>>> violations = new TreeMap<>();
 
@@ -65,7 +67,23 @@ final class Journal {
   }
 
   synchronized void count(String name) {
-    totals.merge(name, 1L, Long::sum);
+    count(name, 1);
+  }
+
+  synchronized void count(String name, long number) {
+    totals.merge(name, number, Long::sum);
+  }
+
+  /** Counts an order, unless it has been counted under this name. */
+  synchronized void countOnce(Order order, String name) {
+    if (counted.add(new Entry(Optional.of(order), name))) {
+      count(name);
+    }
+  }
+
+  /** Records a violation that concerns no single order. */
+  synchronized void fail(String violation) {
+    storeViolations.add(VIOLATION + violation);
   }
 
   /** Records a violation unless the condition holds. Any thread can call this method. */
@@ -102,7 +120,9 @@ final class Journal {
           histories.forEach(Simulation::report);
           message.add(histories.get(0));
         });
-    if (!violations.isEmpty()) {
+    storeViolations.forEach(Simulation::report);
+    storeViolations.forEach(message::add);
+    if (message.length() > 0) {
       throw new AssertionError(message.toString());
     }
   }

@@ -1,10 +1,13 @@
 package dev.handofffence.test.soak;
 
 /**
- * The cases in which a failover that loses commits can cause a second charge or a wrong effect.
- * They are documented in docs/guarantees.md, so the oracle tolerates them.
+ * The cases in which a slow request or a failover that loses commits can cause a second charge or a
+ * wrong effect. They are documented in docs/guarantees.md, so the oracle tolerates and counts them.
  */
 enum KnownLimit {
+  /** A lookup missed a request that took longer than the declared delay to become visible. */
+  SLOW_REQUEST,
+
   /**
    * A {@code MANUAL_RESOLUTION} job charged the customer. A failover then lost the job, and the
    * application enqueued it again.

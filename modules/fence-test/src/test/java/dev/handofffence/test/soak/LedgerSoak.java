@@ -8,7 +8,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Charges orders with all features and faults at once, and compares the library's answers with the
- * providers' records. {@link Round} lists what happens, and {@link Oracle} what must hold.
+ * providers' records. {@link Round} lists what happens, and {@link Oracle} and {@link Unattended}
+ * what must hold.
  *
  * <p>Run it with {@code mvn -Psoak -pl modules/fence-test -am -Dtest=LedgerSoak}. Each round prints
  * its seed. To repeat one, pass that seed as {@code FENCE_TEST_SEED} with {@code

@@ -19,6 +19,11 @@ enum Mutation {
   LATE_EVIDENCE_DISCARDED("lifecycle/Cause", "!to.add(report(", "true || !to.add(report("),
   NO_DESTINATION("lifecycle/Declaration", "return destination == null", "return true"),
   REJECTION_IS_PROOF("reconcile/ReconciliationWriter", "isProof = !isRejection && ", "isProof = "),
+  RECONCILER_ANSWERS_DISCARDED(
+      "reconcile/ReconciliationWriter",
+      "String operation = evidence",
+      "if (true) return unchanged(); String operation = evidence"),
+  NO_DUPLICATE_DETECTION("lifecycle/Conflicts", "conflicts.findDuplicates();", ""),
   REVERSAL_NEEDS_A_REFERENCE(
       "lifecycle/Ledger", "rejected.stream().anyMatch(each -> !each.isOfAttempt())", "false"),
   LOST_JOB_HAD_THE_SAME_DELAY(

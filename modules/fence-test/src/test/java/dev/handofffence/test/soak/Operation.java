@@ -1,6 +1,7 @@
 package dev.handofffence.test.soak;
 
 import dev.handofffence.Evidence;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.UUID;
 
@@ -18,6 +19,9 @@ final class Operation {
   final String reference;
   final Request request;
 
+  /** When the provider received the request. */
+  final Instant createdAt;
+
   /** When lookups start to find the operation. */
   final Instant visibleAt;
 
@@ -33,10 +37,11 @@ final class Operation {
    */
   record Request(Endpoint endpoint, UUID providerKey, Instant sentAt) {}
 
-  Operation(String reference, Request request, Instant visibleAt, Status status) {
+  Operation(String reference, Request request, Instant createdAt, Duration lag, Status status) {
     this.reference = reference;
     this.request = request;
-    this.visibleAt = visibleAt;
+    this.createdAt = createdAt;
+    this.visibleAt = createdAt.plus(lag);
     this.status = status;
   }
 

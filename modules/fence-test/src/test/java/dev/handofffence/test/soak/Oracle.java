@@ -6,6 +6,7 @@ import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkView;
 import dev.handofffence.test.soak.Operation.Status;
+import dev.handofffence.test.soak.Told.Mark;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -26,6 +28,8 @@ final class Oracle {
   private final Shop shop;
   private final Map<Order, WorkView> jobs = new HashMap<>();
   private final Map<Order, Set<WorkConflict.Kind>> conflicts = new HashMap<>();
+  private final Set<List<?>> seenConflicts = new HashSet<>();
+  private List<WorkConflict> openConflicts = List.of();
 
   Oracle(Shop shop) {
     this.shop = shop;
@@ -43,19 +47,30 @@ final class Oracle {
 
   /** Reads all jobs and checks them. Also acknowledges the conflicts, so that retention can run. */
   void check() {
+    observe();
+    openConflicts.forEach(conflict -> shop.operator().acknowledge(conflict, Operator.AUDIT));
+  }
+
+  /** Reads all jobs and checks them, without changing anything. */
+  void observe() {
     Map<String, WorkView> listed = new HashMap<>();
     for (String scope : Shop.SCOPES) {
       WorkFilter filter = WorkFilter.all().scope(scope);
       shop.operator().list(filter, 1_000).forEach(job -> listed.put(job.key(), job));
     }
+    // The application never hears of a run that is suspended before its first attempt.
+    listed.values().stream()
+        .filter(job -> job.key().startsWith(Shop.SUBSCRIPTION))
+        .forEach(job -> shop.scheduledOrder(job.scope(), job.key()));
+    openConflicts = shop.operator().conflicts();
     Map<String, List<WorkConflict>> open =
-        shop.operator().conflicts().stream()
-            .collect(Collectors.groupingBy(conflict -> conflict.work().key()));
+        openConflicts.stream().collect(Collectors.groupingBy(conflict -> conflict.work().key()));
     Set<Order> changed = shop.journal.takeChangedOrders();
     for (Order order : shop.orders()) {
       open.getOrDefault(order.key, List.of()).forEach(conflict -> checkConflict(order, conflict));
       if (order.records.wasChargedTwice()) {
-        require(!order.limits.isEmpty(), order, "charged twice");
+        require(excuse(order, "charged twice", limit -> true), order, "charged twice");
+        checkSecondCharge(order, order.namesOperations);
       }
       if (listed.containsKey(order.key)) {
         check(order, listed.get(order.key));
@@ -63,6 +78,36 @@ final class Oracle {
         checkUnlisted(order);
       }
     }
+  }
+
+  /** Requires a conflict if the store has been told of two payments that both stand. */
+  private void checkSecondCharge(Order order, boolean knowsReferences) {
+    if (reportedPayments(order) < 2) {
+      return;
+    }
+    shop.journal.countOnce(order, "second charges that the library was told of");
+    if (!order.has(Mark.DUPLICATE_REPORTED)) {
+      require(!knowsReferences, order, "a reported second charge has no conflict");
+      countExcuse(order, "no conflict before the settlement report", "a success has no reference");
+    }
+  }
+
+  private static long reportedPayments(Order order) {
+    Set<String> successes = order.told().map(Told::successes).orElse(Set.of());
+    return order.records.with(Status.PAID).stream()
+        .filter(it -> successes.contains(it.reference))
+        .count();
+  }
+
+  /** Returns whether a documented limit excuses an outcome, and counts the outcome if so. */
+  private boolean excuse(Order order, String outcome, Predicate<KnownLimit> applies) {
+    Optional<KnownLimit> limit = order.limits.stream().filter(applies).findFirst();
+    limit.ifPresent(it -> countExcuse(order, outcome, it.name()));
+    return limit.isPresent();
+  }
+
+  private void countExcuse(Order order, String outcome, String limitation) {
+    shop.journal.countOnce(order, "excused, " + outcome + ": " + limitation);
   }
 
   /** A purged job is found only by its key. */
@@ -87,8 +132,15 @@ final class Oracle {
                 .anyMatch(each -> each.safety() == ProviderSafety.IDEMPOTENT),
         order,
         "ambiguous although nothing was handed off");
-    Set<String> successes = order.told().map(Told::successes).orElse(Set.of());
-    if (order.records.with(Status.PAID).stream().anyMatch(it -> successes.contains(it.reference))) {
+    if (job.effect() != Effect.UNKNOWN) {
+      order.mark(Mark.DISPUTED, false);
+    }
+    if (job.effect() != Effect.UNKNOWN || !job.state().isTerminal() || order.has(Mark.DISPUTED)) {
+      order.mark(
+          Mark.FINISHED_WITHOUT_EFFECT, job.state().isTerminal() && job.effect() == Effect.NO);
+      order.mark(Mark.DOUBTED_BY_FAILOVER, false);
+    }
+    if (reportedPayments(order) > 0) {
       require(
           job.effect() == Effect.YES
               || (job.effect() == Effect.UNKNOWN && conflicts.containsKey(order)),
@@ -97,7 +149,7 @@ final class Oracle {
     }
   }
 
-  private static String describe(WorkView job) {
+  static String describe(WorkView job) {
     return job.state()
         + job.suspendReason().map(reason -> "/" + reason).orElse("")
         + " "
@@ -109,7 +161,7 @@ final class Oracle {
   void checkEffect(Order order, Effect effect, String reader) {
     if (effect == Effect.NO && !order.records.live().isEmpty()) {
       require(
-          order.limits.stream().anyMatch(KnownLimit::canHideACharge),
+          excuse(order, "NO despite a charge", KnownLimit::canHideACharge),
           order,
           reader + " says NO despite a charge");
     } else if (effect == Effect.YES && !order.isPaid()) {
@@ -121,6 +173,7 @@ final class Oracle {
           order.records.has(Status.REVERSED)
               ? reader + " says YES despite a reported reversal"
               : reader + " says YES without a charge");
+      countExcuse(order, "YES despite a reversal", "the provider has not reported it yet");
     }
   }
 
@@ -135,8 +188,10 @@ final class Oracle {
   }
 
   private void checkConflict(Order order, WorkConflict conflict) {
-    shop.journal.log(order, "conflict " + conflict.kind());
-    shop.journal.count("conflicts, " + conflict.kind());
+    if (seenConflicts.add(List.of(order, conflict.number(), conflict.recordedAt()))) {
+      shop.journal.log(order, "conflict " + conflict.kind());
+      shop.journal.count("conflicts, " + conflict.kind());
+    }
     conflicts.computeIfAbsent(order, key -> new HashSet<>()).add(conflict.kind());
     if (conflict.kind() == WorkConflict.Kind.REJECTED_EFFECT) {
       // Without a reference, the decline of another operation looks like a reversal.
@@ -145,13 +200,28 @@ final class Oracle {
               || (!order.namesOperations && order.records.has(Status.DECLINED)),
           order,
           "a conflict reports a reversal that did not happen");
+      if (!order.records.has(Status.REVERSED)) {
+        countExcuse(order, "a conflict without a reversal", "a success has no reference");
+      }
+      order.mark(Mark.DISPUTED, true);
+    } else if (conflict.kind() == WorkConflict.Kind.UNEXPECTED_EFFECT) {
+      order.mark(Mark.DISPUTED, true);
     } else if (conflict.kind() == WorkConflict.Kind.DUPLICATE_EFFECT) {
       require(
           order.records.all().size() > 1,
           order,
           "a conflict reports an operation as its duplicate");
+      order.mark(Mark.DUPLICATE_REPORTED, true);
     }
-    shop.operator().acknowledge(conflict, Operator.AUDIT);
+  }
+
+  boolean hasOpenConflict(Order order) {
+    return openConflicts.stream().anyMatch(conflict -> conflict.work().key().equals(order.key));
+  }
+
+  /** Returns the orders whose job is unfinished or ambiguous. */
+  List<Order> openOrders() {
+    return shop.orders().stream().filter(it -> jobs.containsKey(it) && !isFinished(it)).toList();
   }
 
   /** Returns whether an order's job has finished with a known effect. */
@@ -174,9 +244,11 @@ final class Oracle {
           shop.journal.count("purged jobs");
         }
       }
-      if (order.records.wasChargedTwice() && !order.limits.isEmpty()) {
-        shop.journal.count("charged twice within a documented limit: " + order.limits);
-      }
+      checkSecondCharge(order, /* knowsReferences= */ true); // from the last settlement report
+    }
+    Alerts alerts = Alerts.of(shop.operator());
+    if (alerts.fires(Alerts.JOBS) || !shop.operator().conflicts().isEmpty()) {
+      shop.journal.fail("an alert outlasts its cause: " + alerts);
     }
   }
 
@@ -192,6 +264,9 @@ final class Oracle {
         job.isPurged()
             && conflicts.getOrDefault(order, Set.of()).contains(WorkConflict.Kind.CALLBACK_SKIPPED);
     require(isKnown || isReported, order, "no callback has told the final effect");
+    if (!isKnown) {
+      countExcuse(order, "no callback with the final effect", "the job is purged");
+    }
   }
 
   private void require(boolean condition, Order order, String violation) {

@@ -1,9 +1,11 @@
 package dev.handofffence.test.soak;
 
+import java.time.Instant;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 
@@ -27,13 +29,19 @@ final class Order {
   /** Whether attempts and lookups report the references of successes and rejections. */
   final boolean namesOperations;
 
-  final Set<KnownLimit> limits = ConcurrentHashMap.newKeySet();
+  /** The limits that apply to the order, the earliest first. */
+  final Set<KnownLimit> limits = new CopyOnWriteArraySet<>();
 
   /** The attempts that have started and not returned. */
   final AtomicInteger runningAttempts = new AtomicInteger();
 
   /** The endpoints of requests that a failover lost together with every sign of their release. */
   final Set<Endpoint> forgottenEndpoints = ConcurrentHashMap.newKeySet();
+
+  /** The endpoints of the releases that have enqueued or attempted the job. */
+  final Set<Endpoint> endpoints = ConcurrentHashMap.newKeySet();
+
+  volatile Instant lookedUpAt = Instant.MIN;
 
   Optional<String> orderingKey = Optional.empty();
 
@@ -72,6 +80,14 @@ final class Order {
 
   synchronized void tell(UnaryOperator<Told> change) {
     told = told.map(change);
+  }
+
+  void mark(Told.Mark mark, boolean isSet) {
+    tell(it -> it.with(mark, isSet));
+  }
+
+  boolean has(Told.Mark mark) {
+    return told().filter(it -> it.marks().contains(mark)).isPresent();
   }
 
   boolean isCanceled() {

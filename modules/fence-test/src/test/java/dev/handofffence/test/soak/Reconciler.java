@@ -5,20 +5,32 @@ import dev.handofffence.Evidence;
 import dev.handofffence.Work;
 import dev.handofffence.WorkReconciler;
 import dev.handofffence.test.soak.Operation.Status;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
 /** Looks up a job at one endpoint, and reports what it sees there in any of the permitted ways. */
 record Reconciler(Shop shop, Endpoint endpoint) implements WorkReconciler<String, String> {
 
+  /** The lookup delay that the application declares. */
+  static final Duration DELAY = Duration.ofMinutes(5);
+
   @Override
   public Evidence<String> reconcile(Work<String, String> work, CancellationToken cancellation) {
     Order order = shop.order(work);
     order.meet(endpoint);
+    Instant now = shop.now();
+    order.lookedUpAt = now;
     List<Operation> found =
-        order.records.search(endpoint, work.providerKey(), shop.now()).stream()
+        order.records.search(endpoint, work.providerKey(), now).stream()
             .filter(each -> work.reference().map(each.reference::equals).orElse(true))
             .toList();
+    if (work.reference().isEmpty()
+        && found.stream().noneMatch(Operation::isLive)
+        && missesSlowRequest(order, now)) {
+      order.limits.add(KnownLimit.SLOW_REQUEST);
+    }
     Evidence<String> evidence = answer(order, found, work.reference().isPresent());
     shop.journal.log(
         order,
@@ -35,6 +47,7 @@ record Reconciler(Shop shop, Endpoint endpoint) implements WorkReconciler<String
   private Evidence<String> answer(Order order, List<Operation> found, boolean byReference) {
     Optional<Operation> paid = found.stream().filter(each -> each.status == Status.PAID).findAny();
     if (paid.isPresent()) {
+      order.tell(told -> told.withSuccess(paid.get()));
       return describe(order, paid.get());
     } else if (found.stream().anyMatch(Operation::isLive)) {
       return Evidence.unknown();
@@ -49,6 +62,12 @@ record Reconciler(Shop shop, Endpoint endpoint) implements WorkReconciler<String
   private static Evidence<String> describe(Order order, Operation operation) {
     Evidence<String> outcome = operation.outcome();
     return order.namesOperations ? outcome.reference(operation.reference) : outcome;
+  }
+
+  private boolean missesSlowRequest(Order order, Instant now) {
+    return order.records.live().stream()
+        .filter(each -> each.request.endpoint().sharesRecordsWith(endpoint))
+        .anyMatch(each -> each.visibleAt.isAfter(now) && each.createdAt.plus(DELAY).isBefore(now));
   }
 
   /** Returns whether nothing is live at this endpoint, and nothing is on its way there. */

@@ -2,6 +2,7 @@ package dev.handofffence.test.soak;
 
 import dev.handofffence.test.soak.Operation.Request;
 import dev.handofffence.test.soak.Operation.Status;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,9 +28,9 @@ final class Records {
     return operations.stream().filter(each -> each.isRepeatedBy(request)).reduce((a, b) -> b);
   }
 
-  synchronized Operation create(Request request, Instant visibleAt, Status status) {
+  synchronized Operation create(Request request, Instant now, Duration lag, Status status) {
     Operation operation =
-        new Operation(prefix + "." + operations.size(), request, visibleAt, status);
+        new Operation(prefix + "." + operations.size(), request, now, lag, status);
     operations.add(operation);
     wasChargedTwice |= live().size() > 1;
     return operation;

@@ -14,7 +14,8 @@ import java.util.stream.Stream;
 /**
  * The life of one store. In each step, new orders arrive, a worker runs, and the providers,
  * customers and operators act on all orders at random. Incidents that affect the whole store happen
- * between the steps. Finally the faults end, and every job must finish with its true effect.
+ * between the steps. Then the faults end, and the store is left {@link Unattended}. Finally an
+ * operator helps, and every job must finish with its true effect.
  */
 final class Round {
 
@@ -214,6 +215,8 @@ final class Round {
       order.isDenied = false;
       shop.bank.progress(order);
     }
+    new Unattended(shop).run();
+    shop.journal.log("the operator returns");
     shop.webhooks.report(shop.orders(), true);
     for (int step = 0; step < MAX_STEPS_TO_FINISH && finishSome(); step++) {
       shop.database.clock.advance(Duration.ofHours(25));

@@ -35,7 +35,7 @@ import org.jooq.impl.DSL;
 final class Shop {
 
   static final List<String> SCOPES = List.of("north", "south");
-  private static final String SUBSCRIPTION = "subscription-";
+  static final String SUBSCRIPTION = "subscription-";
 
   static final List<Duration> DELAYS =
       List.of(Duration.ofMinutes(50), Duration.ofHours(6), Duration.ofHours(25));
@@ -62,6 +62,7 @@ final class Shop {
   private final long seed;
   private final Map<String, Order> ordersById = new ConcurrentHashMap<>();
   private final List<Order> orders = new CopyOnWriteArrayList<>();
+  private final Map<Deployment, Endpoint> subscriptions = new ConcurrentHashMap<>();
   private int ordersCreated;
   private Keys keys = new Keys(1);
   private volatile WorkQueue queue;
@@ -170,7 +171,7 @@ final class Shop {
         : requireNonNull(ordersById.get(work.payload()));
   }
 
-  private synchronized Order scheduledOrder(String scope, String key) {
+  synchronized Order scheduledOrder(String scope, String key) {
     Order order = ordersById.get(key);
     if (order == null) {
       String name = key.substring(SUBSCRIPTION.length(), key.indexOf('@'));
@@ -178,6 +179,7 @@ final class Shop {
           deployments.stream().filter(each -> each.name.equals(name)).findAny().orElseThrow();
       order = add(key, scope, key, deployment);
       order.isScheduled = true;
+      order.endpoints.add(requireNonNull(subscriptions.get(deployment)));
       journal.count("scheduled runs");
     }
     if (order.told().isEmpty()) {
@@ -227,6 +229,7 @@ final class Shop {
     journal.require(isDuplicate == order.told().isPresent(), order, "a key was forgotten");
     if (!isDuplicate) {
       order.reset(Optional.of(Told.enqueued(startTime)));
+      order.endpoints.add(order.deployment.endpoint());
       oracle.ordering.add(order);
     }
   }
@@ -241,6 +244,7 @@ final class Shop {
   /** Charges a subscription for a contract every day. */
   void subscribe(Deployment deployment) {
     String name = SUBSCRIPTION + deployment.name;
+    subscriptions.put(deployment, deployment.endpoint());
     queue
         .scope(SCOPES.get(0))
         .schedule(

@@ -12,23 +12,51 @@ import java.util.Set;
  * @param startTime the time before which the job must not send
  * @param successes the references of the operations whose success was reported
  * @param reversals the references of the operations whose reversal was reported
+ * @param marks what the oracle has seen of the job
  */
-record Told(boolean canceled, Instant startTime, Set<String> successes, Set<String> reversals) {
+record Told(
+    boolean canceled,
+    Instant startTime,
+    Set<String> successes,
+    Set<String> reversals,
+    Set<Mark> marks) {
+
+  /** An observation that a failover can undo. */
+  enum Mark {
+    /** The job had finished without an effect when its effect was last known. */
+    FINISHED_WITHOUT_EFFECT,
+    /** A failover followed {@link #FINISHED_WITHOUT_EFFECT}. */
+    DOUBTED_BY_FAILOVER,
+    /** A conflict has disputed a success since the effect was last known. */
+    DISPUTED,
+    /** A conflict has reported a second charge. */
+    DUPLICATE_REPORTED
+  }
 
   static Told enqueued(Instant startTime) {
-    return new Told(false, startTime, Set.of(), Set.of());
+    return new Told(false, startTime, Set.of(), Set.of(), Set.of());
   }
 
   Told withCanceled(boolean isCanceled) {
-    return new Told(isCanceled, startTime, successes, reversals);
+    return new Told(isCanceled, startTime, successes, reversals, marks);
   }
 
   Told withSuccess(Operation operation) {
-    return new Told(canceled, startTime, plus(successes, operation), reversals);
+    return new Told(canceled, startTime, plus(successes, operation), reversals, marks);
   }
 
   Told withReversal(Operation operation) {
-    return new Told(canceled, startTime, successes, plus(reversals, operation));
+    return new Told(canceled, startTime, successes, plus(reversals, operation), marks);
+  }
+
+  Told with(Mark mark, boolean isSet) {
+    Set<Mark> all = new HashSet<>(marks);
+    if (isSet) {
+      all.add(mark);
+    } else {
+      all.remove(mark);
+    }
+    return new Told(canceled, startTime, successes, reversals, all);
   }
 
   private static Set<String> plus(Set<String> references, Operation operation) {
