@@ -1,6 +1,7 @@
 package dev.handofffence.internal.codec;
 
-import java.lang.reflect.Field;
+import java.lang.reflect.Member;
+import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.AbstractMap.SimpleEntry;
 import java.util.Arrays;
@@ -41,7 +42,7 @@ final class DeepComparison {
    * description contains no field values, because they are application data.
    */
   @Nullable String difference(@Nullable Object value, @Nullable Object copy)
-      throws IllegalAccessException {
+      throws ReflectiveOperationException {
     if (value == copy) {
       return null;
     } else if (value == null || copy == null) {
@@ -91,7 +92,8 @@ final class DeepComparison {
   }
 
   /** Compares the elements of two containers, or the values of two scalars. */
-  private @Nullable String compareContent(Object value, Object copy) throws IllegalAccessException {
+  private @Nullable String compareContent(Object value, Object copy)
+      throws ReflectiveOperationException {
     if (value instanceof Map<?, ?> map) {
       return compareUnordered(entries(map), entries((Map<?, ?>) copy));
     } else if (value instanceof Set<?> set) {
@@ -114,18 +116,20 @@ final class DeepComparison {
     return map.entrySet().stream().map(entry -> new SimpleEntry<Object, Object>(entry)).toList();
   }
 
-  private @Nullable String compareFields(Object value, Object copy) throws IllegalAccessException {
-    for (Field field : fields.of(value.getClass())) {
-      String difference = difference(field.get(value), field.get(copy));
+  private @Nullable String compareFields(Object value, Object copy)
+      throws ReflectiveOperationException {
+    for (Member member : fields.of(value.getClass())) {
+      String difference =
+          difference(PayloadFields.valueOf(member, value), PayloadFields.valueOf(member, copy));
       if (difference != null) {
-        return "." + field.getName() + difference;
+        return "." + member.getName() + (member instanceof Method ? "()" : "") + difference;
       }
     }
     return null;
   }
 
   private @Nullable String compareOrdered(Collection<?> values, Collection<?> copies)
-      throws IllegalAccessException {
+      throws ReflectiveOperationException {
     if (values.size() != copies.size()) {
       return CHANGED;
     }
@@ -144,7 +148,7 @@ final class DeepComparison {
    * or by a linear search if the element has no usable {@code equals} method.
    */
   private @Nullable String compareUnordered(Collection<?> values, Collection<?> copies)
-      throws IllegalAccessException {
+      throws ReflectiveOperationException {
     if (values.size() != copies.size()) {
       return CHANGED;
     }
@@ -164,7 +168,7 @@ final class DeepComparison {
 
   /** Removes the first candidate that matches the value. Returns a difference if none matches. */
   private @Nullable String removeMatch(Object value, Iterator<?> candidates)
-      throws IllegalAccessException {
+      throws ReflectiveOperationException {
     String difference = CHANGED;
     while (difference != null && candidates.hasNext()) {
       difference = difference(value, candidates.next());

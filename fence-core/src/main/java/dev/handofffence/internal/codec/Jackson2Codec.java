@@ -17,8 +17,11 @@ import com.fasterxml.jackson.databind.type.LogicalType;
 import com.fasterxml.jackson.databind.util.ClassUtil;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.lang.reflect.Field;
+import java.lang.reflect.Member;
 import java.math.BigDecimal;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
 import java.util.stream.Collectors;
 
 /**
@@ -100,8 +103,24 @@ final class Jackson2Codec<T> implements JsonCodec<T> {
   }
 
   @Override
-  public void makeAccessible(Field field) {
-    ClassUtil.checkAndFixAccess(field, true);
+  public void makeAccessible(Member member) {
+    ClassUtil.checkAndFixAccess(member, true);
+  }
+
+  @Override
+  public List<Member> accessors(Class<?> bean) {
+    List<Member> members = new ArrayList<>();
+    try {
+      mapper
+          .getSerializerProviderInstance()
+          .findValueSerializer(bean)
+          .properties()
+          .forEachRemaining(property -> members.add(property.getMember().getMember()));
+    } catch (JsonMappingException e) {
+      throw new UncheckedIOException(e);
+    }
+    members.removeIf(Objects::isNull); // a virtual property has none
+    return members;
   }
 
   @Override

@@ -1,11 +1,13 @@
 package dev.handofffence.internal.codec;
 
-import java.lang.reflect.Field;
+import java.lang.reflect.Member;
 import java.math.BigDecimal;
 import java.time.Month;
 import java.time.Year;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonGenerator;
@@ -22,6 +24,7 @@ import tools.jackson.databind.cfg.CoercionInputShape;
 import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.cfg.MutableCoercionConfig;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.jsonFormatVisitors.JsonFormatVisitorWrapper;
 import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.ser.std.ToStringSerializer;
 import tools.jackson.databind.type.LogicalType;
@@ -105,8 +108,22 @@ final class Jackson3Codec<T> implements JsonCodec<T> {
   }
 
   @Override
-  public void makeAccessible(Field field) {
-    ClassUtil.checkAndFixAccess(field, true);
+  public void makeAccessible(Member member) {
+    ClassUtil.checkAndFixAccess(member, true);
+  }
+
+  @Override
+  public List<Member> accessors(Class<?> bean) {
+    List<Member> members = new ArrayList<>();
+    var visitor = new JsonFormatVisitorWrapper.Base();
+    mapper.acceptJsonFormatVisitor(bean, visitor); // the public way to get a serialization context
+    visitor
+        .getContext()
+        .findValueSerializer(bean)
+        .properties()
+        .forEachRemaining(property -> members.add(property.getMember().getMember()));
+    members.removeIf(Objects::isNull); // a virtual property has none
+    return members;
   }
 
   @Override

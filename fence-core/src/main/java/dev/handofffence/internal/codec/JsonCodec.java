@@ -4,7 +4,8 @@ import com.fasterxml.jackson.annotation.JsonAnyGetter;
 import com.fasterxml.jackson.annotation.JsonAnySetter;
 import dev.handofffence.PayloadCodec;
 import java.lang.reflect.AnnotatedElement;
-import java.lang.reflect.Field;
+import java.lang.reflect.Member;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -22,11 +23,14 @@ interface JsonCodec<T> extends PayloadCodec<T> {
   }
 
   /**
-   * Makes a field accessible by reflection. The {@code setAccessible} call has to come from
-   * Jackson, because a modular application opens its payload packages to Jackson and not to this
-   * library.
+   * Makes a field or getter accessible by reflection. The {@code setAccessible} call has to come
+   * from Jackson, because a modular application opens its payload packages to Jackson and not to
+   * this library.
    */
-  void makeAccessible(Field field);
+  void makeAccessible(Member member);
+
+  /** Returns the fields and getters from which the named properties of a class are written. */
+  List<Member> accessors(Class<?> bean);
 
   /** Returns the Maven coordinates of the Kotlin module for this version of Jackson. */
   String kotlinModule();

@@ -28,7 +28,7 @@ final class VerifyingCodec<T> implements PayloadCodec<T> {
     this.typeName = type.getSimpleName();
     this.isKotlin = KotlinProperties.isKotlin(type);
     this.json = json;
-    this.fields = new PayloadFields(json::makeAccessible);
+    this.fields = new PayloadFields(json);
   }
 
   JsonCodec<T> json() {
