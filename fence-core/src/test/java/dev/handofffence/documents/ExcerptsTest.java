@@ -11,20 +11,21 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Checks that the documentation's excerpts from the example application match its source files,
- * ignoring whitespace, imports and Java comments.
+ * Checks that the documentation's excerpts from the examples match their source files, ignoring
+ * whitespace, imports and Java comments.
  */
 class ExcerptsTest {
 
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "main/java/dev/handofffence/shop/SendPayout.java",
-        "main/resources/db/migration/V2__payouts.sql",
-        "test/java/dev/handofffence/shop/JdbcSendPayout.java"
+        "consumer-it/src/main/java/dev/handofffence/shop/SendPayout.java",
+        "consumer-it/src/main/resources/db/migration/V2__payouts.sql",
+        "consumer-it/src/test/java/dev/handofffence/shop/JdbcSendPayout.java",
+        "examples/comparison/src/test/java/dev/handofffence/comparison/MovingJobsTest.java"
       })
   void excerpts_matchTheSource(String file) throws IOException {
-    Path source = Page.REPOSITORY.resolve("consumer-it/src").resolve(file);
+    Path source = Page.REPOSITORY.resolve(file);
     List<String> excerpts =
         Page.all().stream()
             .flatMap(page -> page.blocks().stream())
