@@ -126,5 +126,20 @@ SELECT ARRAY(
         ORDER BY 1)
 $$;
 
+-- Returns the IDs of the data keys with which the payloads of unfinished jobs and of schedules are encrypted. An
+-- encrypted value starts with a marker and that ID, which have four bytes each.
+CREATE FUNCTION durable.payload_key_ids() RETURNS integer[]
+    LANGUAGE sql STABLE SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+AS
+$$
+SELECT ARRAY(SELECT ('x' || encode(substr(p.header, 5), 'hex'))::bit(32)::integer
+             FROM (SELECT substr(w.payload, 1, 8) FROM durable.dispatch d JOIN durable.work w USING (scope_key, work_id)
+                   UNION
+                   SELECT substr(s.payload, 1, 8) FROM durable.schedule s) p (header)
+             WHERE substr(p.header, 1, 4) = decode('ff484645', 'hex')
+             ORDER BY 1)
+$$;
+
 REVOKE ALL ON ALL FUNCTIONS IN SCHEMA durable FROM PUBLIC;
 REVOKE ALL ON ALL TABLES IN SCHEMA durable FROM PUBLIC;

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.handofffence.Encryption;
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.Schedule;
 import dev.handofffence.TinkEncryption;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
@@ -24,6 +25,8 @@ import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that keys are compared with those of the live workers before they are used. */
 class KeyAgreementTest {
@@ -99,6 +102,30 @@ class KeyAgreementTest {
 
     start("shop-3", store.queue());
     assertThat(findings()).contains("shop-3", "cannot read");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void doctor_reportsPayloadsThatNoLiveWorkerCanRead(boolean isSchedule) throws Exception {
+    encrypt(keys.original());
+    // No worker is live yet, so nothing refuses this key.
+    WorkQueue stranger = queue(TinkEncryption.of(new Keys().oldKey, keys.digestKey)).scope("acme");
+    assertThat(findings()).doesNotContain("No live worker");
+    start("shop-1", queue(keys.original()));
+    queue(keys.original())
+        .enqueueAndCommit(CHARGE.request("order-1", "").delay(Duration.ofDays(1)));
+    assertThat(findings()).doesNotContain("No live worker");
+
+    if (isSchedule) {
+      stranger.schedule(Schedule.cron("0 0 29 2 *", "UTC", CHARGE.request("leap-day", "")));
+    } else {
+      stranger.enqueueAndCommit(CHARGE.request("order-2", "").delay(Duration.ofDays(1)));
+    }
+
+    assertThat(findings()).containsOnlyOnce("No live worker has the data key");
+    assertThat(WorkStore.of(store.runtime()).diagnose(Duration.ofHours(1)))
+        .as("with row-level security")
+        .anyMatch(finding -> finding.message().startsWith("No live worker has the data key"));
   }
 
   private String findings() {

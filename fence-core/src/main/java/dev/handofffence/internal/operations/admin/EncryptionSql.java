@@ -21,6 +21,7 @@ import static org.jooq.impl.DSL.row;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.update;
 
+import dev.handofffence.generated.Routines;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Columns;
@@ -117,6 +118,11 @@ final class EncryptionSql {
   static final Statement IS_RESTRICTED =
       Statement.ofRows(
           select(inline(true)).where("pg_catalog.row_security_active('durable.work')"));
+
+  static final Field<Integer[]> KEY_IDS = Routines.payloadKeyIds().as("key_ids");
+
+  /** Lists the data keys that unfinished jobs and schedules need. */
+  static final Statement KEYS_IN_USE = Statement.ofRows(select(KEY_IDS));
 
   static final Statement BEGIN = ScopedSql.configure(StoreSql.durableCommit(), StoreSql.EPOCH_LOCK);
 

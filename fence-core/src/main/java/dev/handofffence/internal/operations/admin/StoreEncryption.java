@@ -136,6 +136,23 @@ final class StoreEncryption {
           "These workers cannot read what other processes encrypt: " + unable + ".",
           "Give every process the same digest key, and each data key that is in use.");
     }
+    if (!digest.isEmpty() && !writers.isEmpty()) {
+      findUnreadablePayloads(connection, writers, findings);
+    }
+  }
+
+  /** A process that only enqueues does not register its keys, so only its payloads reveal them. */
+  private static void findUnreadablePayloads(
+      Connection connection, List<KeyIds> workers, Findings findings) throws SQLException {
+    Row inUse = RoundTrip.query(connection, EncryptionSql.KEYS_IN_USE).single();
+    for (int keyId : inUse.get(EncryptionSql.KEY_IDS)) {
+      if (workers.stream().noneMatch(keys -> keys.readable().contains(keyId))) {
+        findings.add(
+            "No live worker has the data key %s, which unfinished jobs or schedules need."
+                .formatted(Integer.toUnsignedString(keyId)),
+            "Give that key to the workers, and the current keyset to the process that still uses it.");
+      }
+    }
   }
 
   static EncryptionState state(StoreRecord store) {
