@@ -112,9 +112,9 @@
     <fence.pinned.image>postgres@sha256:53f3e608f9475ce120ced2d0f430b89458d7faa28530e0b0977a6af64d294877</fence.pinned.image>
     <!-- Override this one to test on another image. A rail then reports that it did not use the pinned image. -->
     <fence.test.image>${fence.pinned.image}</fence.test.image>
-    <!-- Tests tagged slow run with -Pfull. Tests tagged scale run with -Pscale. -->
+    <!-- Tests tagged slow run with -Pfull, those tagged nightly with -Pnightly, and those tagged scale with -Pscale. -->
     <fence.test.groups/>
-    <fence.test.excludedGroups>slow,scale</fence.test.excludedGroups>
+    <fence.test.excludedGroups>slow,nightly,scale</fence.test.excludedGroups>
     <fence.browser/>
     <!-- What a test class logs goes to target/surefire-reports/CLASS-output.txt. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
@@ -127,11 +127,11 @@
     <argLine>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m -XX:+UseSerialGC -Dfile.encoding=UTF-8</argLine>
 
     <nullaway.jspecify>false</nullaway.jspecify><!-- true in the profile jdk25 -->
-    <errorprone.args>-XepExcludedPaths:.*/target/generated-sources/.*</errorprone.args>
+    <errorprone.excluded>target/generated-sources|src/test</errorprone.excluded>
     <!-- Generated records accept null wherever a column does; only hand-written code is checked for nullness. -->
     <nullaway.args>-Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=dev.handofffence -XepOpt:NullAway:UnannotatedSubPackages=dev.handofffence.generated.tables,dev.handofffence.shop.db -XepOpt:NullAway:JSpecifyMode=${nullaway.jspecify}</nullaway.args>
     <!-- The compiler argument with which -Pfull enables Error Prone and NullAway. -->
-    <errorprone.main>-Xplugin:ErrorProne ${errorprone.args} ${nullaway.args}</errorprone.main>
+    <errorprone.main>-Xplugin:ErrorProne -XepExcludedPaths:.*/(${errorprone.excluded})/.* ${nullaway.args}</errorprone.main>
   </properties>
 
   <dependencyManagement>
@@ -622,18 +622,12 @@
   </build>
 
   <profiles>
-    <!-- mvn verify -Pfull: adds the slow tests, the runs on other frameworks, the format check and static analysis.
+    <!-- mvn verify -Pfull: adds the slow tests, the format check and static analysis.
          A profile with the same id in fence-core adds the coverage gate. -->
     <profile>
       <id>full</id>
-      <modules>
-        <module>internal/spring-boot-4-tests</module>
-        <module>internal/quarkus-tests</module>
-        <module>internal/kotlin-tests</module>
-        <module>internal/patroni-tests</module>
-      </modules>
       <properties>
-        <fence.test.excludedGroups>scale</fence.test.excludedGroups>
+        <fence.test.excludedGroups>nightly,scale</fence.test.excludedGroups>
         <fence.browser>required</fence.browser>
       </properties>
       <build>
@@ -696,6 +690,21 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <!-- mvn verify -Pfull -Pnightly: adds the load tests, the runs on other frameworks and static analysis of the tests.
+         It must follow the profile full, whose properties it overrides. -->
+    <profile>
+      <id>nightly</id>
+      <modules>
+        <module>internal/spring-boot-4-tests</module>
+        <module>internal/quarkus-tests</module>
+        <module>internal/kotlin-tests</module>
+        <module>internal/patroni-tests</module>
+      </modules>
+      <properties>
+        <fence.test.excludedGroups>scale</fence.test.excludedGroups>
+        <errorprone.excluded>target/generated-sources</errorprone.excluded>
+      </properties>
     </profile>
     <!-- A test selected with -Dtest runs even if it is tagged slow. -->
     <profile>

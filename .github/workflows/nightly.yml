@@ -57,7 +57,7 @@ jobs:
       fail-fast: false
       matrix:
         arguments:
-          - verify -Pfull -Dfence.test.freshDatabases=true
+          - verify -Pfull -Pnightly -Dfence.test.freshDatabases=true
           - -Pscale test
           - -Psoak -pl fence-core -am
           - -Psoak -pl modules/fence-test -am -Dtest=LedgerSoak -Dsoak.histories=50000

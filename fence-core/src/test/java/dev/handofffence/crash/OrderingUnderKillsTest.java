@@ -44,7 +44,7 @@ import org.postgresql.ds.PGSimpleDataSource;
  * producers commit slowly, roll back and repeat requests. The application records the commit order
  * itself, so the history checker does not depend on the library's positions.
  */
-@Tag("slow")
+@Tag("nightly")
 @ExtendWith(Seed.class)
 class OrderingUnderKillsTest {
 

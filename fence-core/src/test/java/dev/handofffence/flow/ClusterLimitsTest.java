@@ -44,7 +44,7 @@ import org.postgresql.ds.PGSimpleDataSource;
  * Tests that pauses, concurrency limits and rate limits are enforced across three worker processes,
  * even if processes are killed at random. The limits apply both per provider and per scope.
  */
-@Tag("slow")
+@Tag("nightly")
 @ExtendWith(Seed.class)
 class ClusterLimitsTest {
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.TestInstance;
  * provider that allows ten requests per second. The test advances the clocks of the database and
  * the provider together, so the result does not depend on the machine's speed.
  */
-@Tag("slow")
+@Tag("nightly")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class InvoiceRunTest {
 

@@ -33,7 +33,7 @@ final class Rails {
           new JooqRail(VERSIONS),
           new OldestRail(VERSIONS),
           new ReproducibleRail(),
-          new TestRail("ordinary", run -> List.of("-Pfull"), run -> {}),
+          new TestRail("ordinary", run -> List.of("-Pfull", "-Pnightly"), run -> {}),
           new TestRail("strict", Rails::prepareStrictRun, Rails::verifyStrictRun),
           new TestRail("patroni", run -> preparePatroniRun(), Conditions::noneSkipped),
           new TestRail(
@@ -57,7 +57,7 @@ final class Rails {
 
   private static List<String> prepareStrictRun(RailRun run) {
     Docker.requireAvailable();
-    List<String> arguments = new ArrayList<>(List.of("-Pfull"));
+    List<String> arguments = new ArrayList<>(List.of("-Pfull", "-Pnightly"));
     arguments.addAll(Image.of(VERSIONS).select(run));
     return arguments;
   }

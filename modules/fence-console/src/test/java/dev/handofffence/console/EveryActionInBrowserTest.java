@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
  * Submits every form of the console with each of its buttons and choices. The test finds them on
  * the pages, so a new action is dangerous unless it is listed as harmless here.
  */
-@Tag("slow")
+@Tag("nightly")
 class EveryActionInBrowserTest {
 
   private static final Set<String> HARMLESS =
