@@ -33,6 +33,9 @@ select
 select true
 where (pg_catalog.row_security_active('durable.work'));
 
+-- EncryptionSql.KEYS_IN_USE
+select durable.payload_key_ids() as key_ids;
+
 -- EncryptionSql.PAGES[DESCRIPTION]
 select
   durable.work.scope_key as found_scope,

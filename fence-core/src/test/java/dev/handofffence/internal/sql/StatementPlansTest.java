@@ -55,7 +55,6 @@ class StatementPlansTest {
               "HistoryExportSql.FOREIGN_OPERATIONS",
               "reads a page of the scan of all foreign operations"),
           entry("EpochSql.ROTATE[3]", "samples the last claim of up to 100 scopes"),
-          entry("EncryptionSql.KEYS_IN_USE", "the doctor checks every unfinished job"),
           entry("IntegritySql.CHECK", "the doctor checks every row"),
           entry("FailoverSql.COUNT_BY_FAILOVER", "examines the unfinished jobs after a failover"),
           entry(

@@ -65,7 +65,7 @@ record OldestRail(Versions versions) implements Rail {
         "test",
         "-Dtest=" + TESTS,
         "-Dsurefire.failIfNoSpecifiedTests=false",
-        "-Dfence.test.excludedGroups=slow,scale," + UNSUPPORTED_TAG,
+        "-Dfence.test.excludedGroups=slow,nightly,scale," + UNSUPPORTED_TAG,
         "-Dfence.facts=" + run.serverFactsDirectory(),
         "-pl",
         "internal/test-support,fence-generated,fence-core");
