@@ -38,15 +38,18 @@ public interface SendCheck {
    * HandoffFence#execute} has prepared a handoff. If your transport writes on another thread, use
    * {@link WorkContext#carryTo} or pass the check to that thread.
    *
-   * @return the handoff's check, or a check that always passes if this thread is not sending
+   * <p>Outside a send, the check refuses every request. It passes only inside {@link #exempt}, on
+   * the thread of a reconciler, and in a running {@link ProviderSafety#IDEMPOTENT} executor, which
+   * needs no handoff.
+   *
+   * @return the check for a request that this thread makes now
    */
   static SendCheck current() {
     return Invocation.currentCheck();
   }
 
   /**
-   * Runs a request that cannot cause the effect, such as one for an access token or a lookup. It is
-   * neither counted nor refused. If it follows a permitted request, the attempt can no longer
+   * Runs a request that cannot cause a job's effect, such as one for an access token or a lookup. It is neither counted nor refused, whether or not a job is running. If it follows a permitted request, the attempt can no longer
    * report that it had no effect, but it can still report the provider's rejection.
    *
    * @param <T> the result type
@@ -71,7 +74,7 @@ public interface SendCheck {
    * Asks for permission to write one request now. Call it once per request, after connecting. A
    * refusal is permanent for the handoff.
    *
-   * @throws SendRefusedException if the handoff's only request has been permitted already, the
+   * @throws SendRefusedException if the request belongs to no send, the handoff's only request has been permitted already, the
    *     contract's {@linkplain WorkContract#sendTimeLimit() time limit} has passed, the attempt's
    *     {@linkplain WorkContext#cancellation() token} is canceled, its lease has expired or the
    *     send has already returned; write nothing more and close the connection

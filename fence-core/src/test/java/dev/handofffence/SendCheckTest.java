@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
@@ -298,7 +299,43 @@ class SendCheckTest {
 
     assertThat(APPLICATION.store.state(job)).isEqualTo("succeeded");
     assertThat(List.of(captured.get(0), captured.get(2), SendCheck.current()))
-        .allSatisfy(SendCheck::verify);
+        .allSatisfy(check -> assertThatThrownBy(check::verify).hasMessageContainingAll("work.carryTo", "only for a request that cannot cause"));
+  }
+
+  /** The answers are for the job's thread, a carried task and another thread. */
+  @ParameterizedTest
+  @CsvSource({"IDEMPOTENT, PPR", "PROVIDER_KEYED, RRR", "MANUAL_RESOLUTION, RRR"})
+  void requestWithoutAHandoff_passesOnlyInARunningIdempotentJob(ProviderSafety safety, String expected) {
+    StringBuilder answers = new StringBuilder();
+    Runnable request = () -> answers.append(perform('P'));
+    Executor otherThread = task -> new Thread(task).start();
+    List<Executor> carried = new ArrayList<>();
+
+    APPLICATION.attempt(
+        safety,
+        work -> {
+          carried.add(work.carryTo(otherThread));
+          request.run();
+          CompletableFuture.runAsync(request, carried.get(0)).join();
+          CompletableFuture.runAsync(request, otherThread).join();
+          return WorkExit.failedWithoutEffect("done");
+        });
+    CompletableFuture.runAsync(request, carried.get(0)).join();
+
+    assertThat(answers).hasToString(expected + "R");
+  }
+
+  @Test
+  void exemption_needsNoSend_andDoesNotCoverASendInsideIt() {
+    StringBuilder answers = new StringBuilder().append(perform('L')).append(perform('P'));
+    Handoff.Send<String> sendTwice = key -> {
+      answers.append(perform('P')).append(perform('P'));
+      return WorkExit.succeeded("sent");
+    };
+
+    run(contract, shutdown, work -> SendCheck.exempt(() -> work.handOff(tx -> true).thenSend(sendTwice)));
+
+    assertThat(answers).hasToString("LRPX");
   }
 
   @Test

@@ -47,7 +47,7 @@ public final class SendChecks {
    *       request that has timed out.
    * </ul>
    *
-   * <p>The check is {@link SendCheck#current} of the calling thread. Requests with a safe method,
+   * <p>The check is {@link SendCheck#current} of the calling thread, so a request outside a job's send is refused. Requests with a safe method,
    * such as {@code GET}, are {@linkplain SendCheck#exempt exempt}. Send credentials with the first
    * request, because the answer to an authentication challenge is a second request.
    *
@@ -56,12 +56,39 @@ public final class SendChecks {
    * @return the client
    */
   public static CloseableHttpClient build(HttpClientBuilder client) {
+    return (client instanceof CheckedBuilder ? client : configure(addInterceptor(client))).build();
+  }
+
+  /**
+   * Creates a builder for an SDK that builds its own client. Each client that it builds is checked
+   * as described for {@link #build}, whatever the SDK has set in the meantime.
+   *
+   * @return a builder with the default settings
+   */
+  public static HttpClientBuilder builder() {
+    return addInterceptor(new CheckedBuilder());
+  }
+
+  private static HttpClientBuilder addInterceptor(HttpClientBuilder client) {
+    return client.addExecInterceptorBefore(
+        ChainElement.CONNECT.name(), "SEND_CHECK", SendChecks::begin);
+  }
+
+  /** Must come last. With another executor, a request that was sent would count as unsent. */
+  private static HttpClientBuilder configure(HttpClientBuilder client) {
     return client
         .disableAutomaticRetries()
         .disableRedirectHandling()
-        .addExecInterceptorBefore(ChainElement.CONNECT.name(), "SEND_CHECK", SendChecks::begin)
-        .setRequestExecutor(new CheckedExecutor())
-        .build();
+        .setRequestExecutor(new CheckedExecutor());
+  }
+
+  private static final class CheckedBuilder extends HttpClientBuilder {
+
+    @Override
+    public CloseableHttpClient build() {
+      configure(this);
+      return super.build();
+    }
   }
 
   private static ClassicHttpResponse begin(

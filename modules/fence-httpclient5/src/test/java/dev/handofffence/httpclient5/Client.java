@@ -11,7 +11,9 @@ import org.apache.hc.client5.http.auth.UsernamePasswordCredentials;
 import org.apache.hc.client5.http.config.RequestConfig;
 import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
 import org.apache.hc.client5.http.impl.classic.HttpClients;
+import org.apache.hc.core5.http.impl.io.HttpRequestExecutor;
 import org.apache.hc.core5.http.io.support.ClassicRequestBuilder;
+import org.apache.hc.core5.io.CloseMode;
 import org.apache.hc.core5.util.Timeout;
 import org.springframework.http.HttpMethod;
 import org.springframework.http.client.HttpComponentsClientHttpRequestFactory;
@@ -23,6 +25,8 @@ enum Client {
   /** Installed twice, and with redirects turned on again. */
   OKHTTP_RECONFIGURED,
   HTTPCLIENT,
+  /** Built twice by an SDK, which also sets a request executor of its own. */
+  HTTPCLIENT_OF_AN_SDK,
   REST_CLIENT,
   /** An interceptor makes Spring buffer the body, which HttpClient can then repeat. */
   REST_CLIENT_WITH_INTERCEPTOR;
@@ -40,7 +44,7 @@ enum Client {
   Caller create(Duration readTimeout, Runnable afterConnecting) {
     return switch (this) {
       case OKHTTP, OKHTTP_RECONFIGURED -> okHttp(readTimeout, afterConnecting);
-      case HTTPCLIENT -> plain(httpClient(readTimeout, afterConnecting));
+      case HTTPCLIENT, HTTPCLIENT_OF_AN_SDK -> plain(httpClient(readTimeout, afterConnecting));
       case REST_CLIENT, REST_CLIENT_WITH_INTERCEPTOR ->
           spring(httpClient(readTimeout, afterConnecting));
     };
@@ -79,17 +83,21 @@ enum Client {
     };
   }
 
-  private static CloseableHttpClient httpClient(Duration readTimeout, Runnable afterConnecting) {
+  private CloseableHttpClient httpClient(Duration readTimeout, Runnable afterConnecting) {
     var config =
         RequestConfig.custom()
             .setResponseTimeout(Timeout.of(readTimeout))
             .setExpectContinueEnabled(true);
-    return SendChecks.build(
-        HttpClients.custom()
+    var builder = (this == HTTPCLIENT_OF_AN_SDK ? SendChecks.builder() : HttpClients.custom())
             .setDefaultRequestConfig(config.build())
             .setDefaultCredentialsProvider(
                 (scope, context) -> new UsernamePasswordCredentials("shop", "secret".toCharArray()))
-            .addRequestInterceptorLast((request, entity, context) -> afterConnecting.run()));
+            .addRequestInterceptorLast((request, entity, context) -> afterConnecting.run());
+    if (this != HTTPCLIENT_OF_AN_SDK) {
+      return SendChecks.build(builder);
+    }
+    builder.build().close(CloseMode.IMMEDIATE);
+    return builder.setRequestExecutor(new HttpRequestExecutor()).build();
   }
 
   private static Caller plain(CloseableHttpClient client) {

@@ -11,6 +11,8 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.handofffence.CancellationSource;
 import dev.handofffence.Effect;
+import dev.handofffence.Evidence;
+import dev.handofffence.LookupDelay;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.SendCheck;
@@ -39,6 +41,8 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.FutureTask;
 import org.apache.hc.client5.http.impl.classic.HttpClients;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -215,6 +219,42 @@ class HttpClientsTest {
       assertThat(job.effect()).isEqualTo(lookup.equals("200") ? YES : UNKNOWN);
     }
     assertThat(bank.transfers).hasValue(2);
+  }
+
+  /** A time limiter runs the call on its own thread, and the connection drops after a transfer. */
+  @ParameterizedTest
+  @EnumSource
+  void requestOnAnotherThread_isSentOnceIfTheJobWasCarried_andOtherwiseRefused(Client client) throws IOException {
+    Caller http = client.create(AN_HOUR, () -> {});
+    Executor limiter = task -> new Thread(task).start();
+    var contract = WorkContract.of("limited", String.class, String.class, MANUAL_RESOLUTION).sendTimeLimit(AN_HOUR);
+    worker.register(WorkDefinition.of(contract).execute(work -> work.handOff(tx -> true).thenSend(key -> {
+      var call = new FutureTask<>(() -> transfer(http, bank, FORMS.get(0)));
+      (work.key().equals("carried") ? work.carryTo(limiter) : limiter).execute(call);
+      return WorkExit.succeeded("http_" + call.get());
+    })));
+
+    worker.run(contract.request("not-carried", "42"));
+    assertThat(bank.transfers).hasValue(0);
+
+    http.call("GET", bank.url(), "");
+    bank.answer(Bank.DROP);
+    assertThat(worker.run(contract.request("carried", "42")).effect()).isEqualTo(UNKNOWN);
+    assertThat(bank.transfers).hasValue(1);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"OKHTTP", "REST_CLIENT"})
+  void reconciler_canSearchWithAPost(Client client) {
+    Caller http = client.create(AN_HOUR, () -> {});
+    var contract = WorkContract.of("searched", String.class, String.class, RECONCILE_BEFORE_RETRY);
+    worker.register(WorkDefinition.of(contract).alwaysAuthorized().send(work -> WorkExit.ambiguous("timeout"))
+        .reconcile(LookupDelay.unbounded(), (work, cancellation) -> Evidence.applied("http_" + http.call("POST", bank.url() + "/search", "42"))));
+
+    worker.run(contract.request("order-1", "42"));
+    worker.advance(AN_HOUR);
+
+    assertThat(queue.find(contract, "order-1").orElseThrow().result()).contains("http_200");
   }
 
   @ParameterizedTest

@@ -150,11 +150,24 @@ class SendChecksTest {
     assertThat(job().state()).isEqualTo(WorkState.SUCCEEDED);
   }
 
-  @Test
-  void requestOutsideASend_isWritten() throws IOException {
-    execute(client(() -> {}), request("charge").post(body("42")));
+  @ParameterizedTest
+  @EnumSource
+  void requestOutsideASend_isWrittenOnlyIfExempt(Transport transport) throws Exception {
+    assertThatThrownBy(() -> charge(transport, () -> {})).hasMessageContaining("work.carryTo");
+    assertThat(PROVIDER.charges(order)).isZero();
+
+    SendCheck.exempt(() -> charge(transport, () -> {}));
 
     assertThat(PROVIDER.charges(order)).isOne();
+  }
+
+  @Test
+  void asynchronousRequestWithoutItsCheck_isNotWritten() {
+    enqueue();
+
+    run(NO_LIMIT, () -> enqueue(client(() -> {}), request("charge").post(body("42"))));
+
+    assertThat(PROVIDER.charges(order)).isZero();
   }
 
   /** After an orderly close, the kernel would go on delivering the request. */
@@ -164,7 +177,7 @@ class SendChecksTest {
       OkHttpClient client = client(() -> {}).newBuilder().readTimeout(SHORT_LIMIT).build();
       var request = new Request.Builder().url("http://127.0.0.1:" + server.getLocalPort());
 
-      assertThatThrownBy(() -> execute(client, request.post(body("42"))))
+      assertThatThrownBy(() -> SendCheck.exempt(() -> execute(client, request.post(body("42")))))
           .isInstanceOf(SocketTimeoutException.class);
 
       try (Socket accepted = server.accept()) {

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.stripe.exception.StripeException;
 import dev.handofffence.Effect;
+import dev.handofffence.SendCheck;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.AuditInfo;
@@ -49,9 +50,9 @@ class StripeReconcilerTest extends StripeFixture {
     var internals = (DefaultStripeAccount) account;
     var payments = internals.transport().client().v1().paymentIntents();
     for (int i = 0; i < Request.PAGE_SIZE; i++) {
-      payments.create(
+      SendCheck.exempt(() -> payments.create(
           params("pm_card_visa").setCustomer("cus_1").setConfirm(true).build(),
-          internals.options().build());
+          internals.options().build()));
     }
     queue.cancel(CHARGE, KEY);
     waitHours(1);

@@ -1,0 +1,24 @@
+package dev.handofffence.internal.handoff;
+
+import dev.handofffence.SendCheck;
+import dev.handofffence.SendRefusedException;
+
+/** The send check of a request that no handoff covers (protocol section 8). */
+enum FixedCheck implements SendCheck {
+  PASSES,
+  REFUSES;
+
+  @Override
+  public void begin() {}
+
+  @Override
+  public void verify() throws SendRefusedException {
+    if (this == REFUSES) {
+      throw new SendRefusedException(
+          "The request was not sent: it can have an effect, but this thread is not performing a"
+              + " job's send. Make the request during the send. If it runs on another thread, carry"
+              + " the job there with work.carryTo(..). Use SendCheck.exempt(..) only for a request"
+              + " that cannot cause a job's effect, such as one for an access token.");
+    }
+  }
+}
