@@ -5,8 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The last check before a request leaves the process (protocol section 8). The modules {@code
- * fence-okhttp} and {@code fence-httpclient5} call it for you. It does not access the database.
- * Thread-safe.
+ * fence-okhttp} and {@code fence-httpclient5} call it for you. Thread-safe.
  *
  * <pre>{@code
  * SendCheck check = SendCheck.current();
@@ -74,10 +73,11 @@ public interface SendCheck {
    * Asks for permission to write one request now. Call it once per request, after connecting. A
    * refusal is permanent for the handoff.
    *
+   * <p>If the store was last asked more than 100 ms ago, or the handoff's commit has not been verified, this method repeats the fence's checks of the job, but not your authorization. It waits for the answer until the time limit ends, and holds no lock or connection afterward.
+   *
    * @throws SendRefusedException if the request belongs to no send, the handoff's only request has been permitted already, the
    *     contract's {@linkplain WorkContract#sendTimeLimit() time limit} has passed, the attempt's
-   *     {@linkplain WorkContext#cancellation() token} is canceled, its lease has expired or the
-   *     send has already returned; write nothing more and close the connection
+   *     {@linkplain WorkContext#cancellation() token} is canceled, its lease has expired, the store does not confirm the send or the send has already returned; write nothing more and close the connection
    */
   void verify() throws SendRefusedException;
 

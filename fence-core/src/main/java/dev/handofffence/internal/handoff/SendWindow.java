@@ -5,6 +5,7 @@ import dev.handofffence.SendCheck;
 import dev.handofffence.SendRefusedException;
 import dev.handofffence.WorkExit;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
@@ -18,11 +19,16 @@ import org.jspecify.annotations.Nullable;
 final class SendWindow implements SendCheck {
 
   /** The code of an attempt that did not send within the time limit. */
-  static final String EXPIRED = "send_time_limit_passed";
+  private static final String EXPIRED = "send_time_limit_passed";
 
-  private static final String CANCELED = "canceled";
+  /** The code of an attempt that was canceled, timed out or lost its lease. */
+  static final String CANCELED = "canceled";
+
   private static final String NOT_SENT = "not_sent";
   private static final String REPEATED = "request_repeated";
+
+  /** A send that starts later than this after the store was last asked has to ask it again. */
+  private static final long MAX_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** The progress of the attempt's requests, over all of its handoffs. It never moves back. */
   private enum Requests {
@@ -38,6 +44,12 @@ final class SendWindow implements SendCheck {
   private final LongPredicate isCurrentAt;
   private final LongSupplier clock;
   private final long openedAt;
+  private final long handoffId;
+  private final Invocation.Recheck store;
+
+  private long askedAt;
+  private boolean isCommitted;
+  private @Nullable Problem refusalOfStore;
 
   private @Nullable String refusal;
   private Requests requests = Requests.NONE;
@@ -57,12 +69,15 @@ final class SendWindow implements SendCheck {
    *     canceled
    */
   SendWindow(
-      Duration timeLimit, boolean allowsRepeats, LongPredicate isCurrentAt, LongSupplier clock) {
+      long handoffId, Duration timeLimit, boolean allowsRepeats, LongPredicate isCurrentAt, Invocation.Recheck store, LongSupplier clock) {
+    this.handoffId = handoffId;
+    this.store = store;
     this.timeLimit = timeLimit;
     this.allowsRepeats = allowsRepeats;
     this.isCurrentAt = isCurrentAt;
     this.clock = clock;
     this.openedAt = clock.getAsLong();
+    this.askedAt = openedAt;
   }
 
   /** Returns a clock that equals {@code nanoTime} until the machine is next suspended. */
@@ -93,7 +108,57 @@ final class SendWindow implements SendCheck {
   }
 
   @Override
-  public synchronized void verify() throws SendRefusedException {
+  public void verify() throws SendRefusedException {
+    if (hasRequestLeft()) {
+      askStoreIfDelayed();
+    }
+    permit();
+  }
+
+  /** Also notes a repeat now, because the send may return while this request awaits the store. */
+  private synchronized boolean hasRequestLeft() {
+    if (!isClosed) {
+      noteRepeat();
+    }
+    return allowsRepeats || !hasPermittedRequest;
+  }
+
+  /** Notes that the commit of a handoff was verified. Until then, every check asks the store. */
+  synchronized void noteCommit(long committedHandoffId) {
+    isCommitted |= committedHandoffId == handoffId;
+  }
+
+  /**
+   * Updates {@link #refusal()} with the store's answer, unless the last one is recent. It waits
+   * without the monitor, so that the send can return meanwhile.
+   */
+  void askStoreIfDelayed() {
+    long now = clock.getAsLong();
+    if (!hasRecentAnswer(now) && isOpen()) {
+      noteAnswer(now, store.refusal(handoffId, this::isOpen).orElse(null));
+    }
+  }
+
+  private synchronized boolean hasRecentAnswer(long now) {
+    return isCommitted && now - askedAt <= MAX_DELAY_NANOS;
+  }
+
+  private synchronized boolean isOpen() {
+    return !isClosed && refusal() == null;
+  }
+
+  private synchronized void noteAnswer(long questionAt, @Nullable Problem problem) {
+    if (problem == null) {
+      isCommitted = true;
+      askedAt = questionAt;
+    } else if (!isClosed && (refusal == null || refusal.equals(EXPIRED))) {
+      // If the wait for the store has used up the time limit, the store is the reason.
+      refusalOfStore = problem;
+      refusal = problem.code();
+    }
+  }
+
+  private synchronized void permit() throws SendRefusedException {
     if (isClosed) {
       throw new SendRefusedException("The request was not sent: its send has already returned");
     }
@@ -143,14 +208,17 @@ final class SendWindow implements SendCheck {
   }
 
   synchronized String describeRefusal() {
-    return hasExpired()
+    if (refusalOfStore != null) {
+      return "the store has not confirmed the send: %s %s".formatted(refusalOfStore.code(), refusalOfStore.message());
+    }
+    return EXPIRED.equals(refusal)
         ? "the contract's sendTimeLimit of " + timeLimit.toMillis() + " ms has passed"
         : "the attempt was canceled, timed out or lost its lease";
   }
 
-  /** Whether the time limit has stopped a send. */
-  synchronized boolean hasExpired() {
-    return EXPIRED.equals(refusal);
+  /** Returns the code with which the time limit or the store has stopped a send, if one has. */
+  synchronized Optional<String> stoppedBy() {
+    return Optional.ofNullable(refusal).filter(code -> !code.equals(CANCELED));
   }
 
   synchronized boolean isClosed() {

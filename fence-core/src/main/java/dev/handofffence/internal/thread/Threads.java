@@ -1,7 +1,9 @@
 package dev.handofffence.internal.thread;
 
 import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -42,10 +44,20 @@ public final class Threads {
 
   /** Returns an unbounded pool of platform threads that terminate when idle. */
   public static Executor pool(String name) {
-    AtomicInteger number = new AtomicInteger();
-    ThreadFactory factory = task -> newDaemon(name + "-" + number.incrementAndGet(), task);
     return new ThreadPoolExecutor(
-        0, Integer.MAX_VALUE, IDLE_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), factory);
+        0, Integer.MAX_VALUE, IDLE_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), numbered(name));
+  }
+
+  /** Like {@link #pool(String)}, but tasks wait in arrival order for one of {@code size} threads. */
+  public static Executor pool(String name, int size) {
+    var pool = new ThreadPoolExecutor(size, size, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), numbered(name));
+    pool.allowCoreThreadTimeOut(true);
+    return pool;
+  }
+
+  private static ThreadFactory numbered(String name) {
+    AtomicInteger number = new AtomicInteger();
+    return task -> newDaemon(name + "-" + number.incrementAndGet(), task);
   }
 
   /**
@@ -54,6 +66,11 @@ public final class Threads {
    */
   public static boolean await(Object monitor, BooleanSupplier condition, long timeoutNanos) {
     return waitUntil(condition, timeoutNanos, n -> TimeUnit.NANOSECONDS.timedWait(monitor, n));
+  }
+
+  /** Waits for a latch to open. Returns false on timeout. */
+  public static boolean await(CountDownLatch latch, Duration timeout) {
+    return waitUntil(() -> latch.getCount() == 0, timeout.toNanos(), n -> latch.await(n, TimeUnit.NANOSECONDS));
   }
 
   /** Waits for a thread to terminate. Returns false on timeout. */

@@ -11,6 +11,7 @@ import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.internal.handoff.CommitVerifier;
 import dev.handofffence.internal.handoff.Invocation;
 import dev.handofffence.internal.handoff.InvocationBinder;
+import dev.handofffence.internal.handoff.Rechecks;
 import dev.handofffence.internal.lifecycle.Exit;
 import dev.handofffence.internal.log.ApplicationError;
 import dev.handofffence.internal.log.FailureLog;
@@ -39,6 +40,7 @@ final class Invoker {
   private static final Logger LOG = LoggerFactory.getLogger(Invoker.class);
 
   private final InvocationBinder binder;
+  private final Rechecks rechecks;
   private final WorkListener listener;
   private final int maxResultBytes;
   private final StoreCipher cipher;
@@ -51,7 +53,8 @@ final class Invoker {
             config.store(),
             config.queue().fences(),
             new CommitVerifier(config.runtimeDataSource(), config.store()));
-    this.cipher = config.store().cipher();
+    this.rechecks = new Rechecks(config.runtimeDataSource(), config.store(), Math.min(config.concurrency(), PoolSize.forHandoffs(config)));
+ this.cipher = config.store().cipher();
     this.failures = config.failures();
     this.listener = config.queue().listener();
     this.maxResultBytes = config.queue().maxPayloadBytes();
@@ -152,7 +155,7 @@ final class Invoker {
       failureCode = "executor_unavailable";
       var limits =
           new Invocation.Limits(
-              contract.sendTimeLimit(), contract.providerSafety(), now -> isCurrent(attempt, now));
+              contract.sendTimeLimit(), contract.providerSafety(), now -> isCurrent(attempt, now), (handoffId, keepsWaiting) -> rechecks.refusal(attempt.claim(), handoffId, keepsWaiting));
       Invocation invocation = binder.prepare(attempt.claim(), limits);
       return new RunningWork<>(attempt, payload, invocation);
     } catch (Throwable e) { // including Errors such as NoClassDefFoundError
@@ -233,10 +236,11 @@ final class Invoker {
   }
 
   private static Exit retryExit(Attempt attempt, Invocation invocation) {
-    if (wasStopped(attempt)) {
+    String refusal = invocation.sendStoppedBy().orElse(null);
+ if (wasStopped(attempt) || Problem.CANCELLATION_REQUESTED.code().equals(refusal)) {
       return Exit.CLAIM_RELEASED;
     }
-    return invocation.hasSendExpired() ? Exit.SEND_EXPIRED : Exit.RETRY;
+    return refusal != null ? Exit.SEND_EXPIRED : Exit.RETRY;
   }
 
   /**

@@ -9,6 +9,7 @@ import dev.handofffence.internal.claim.Claim;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -38,6 +39,6 @@ public final class Invocations {
         store,
         settings,
         new CommitVerifier(database.runtime(), store),
-        new Invocation.Limits(Duration.ofDays(1), ProviderSafety.IDEMPOTENT, now -> true));
+        new Invocation.Limits(Duration.ofDays(1), ProviderSafety.IDEMPOTENT, now -> true, (handoffId, keepsWaiting) -> Optional.empty()));
   }
 }

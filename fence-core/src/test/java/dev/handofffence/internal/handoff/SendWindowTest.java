@@ -4,12 +4,26 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.handofffence.WorkExit;
+import dev.handofffence.internal.claim.Claim;
+import dev.handofffence.internal.store.StoreIdentity;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.sql.SQLException;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the send check with clocks that the test controls. */
+@Timeout(300)
 class SendWindowTest {
 
   private static final Duration LIMIT = Duration.ofSeconds(10);
@@ -17,14 +31,16 @@ class SendWindowTest {
   private long nanos = Long.MAX_VALUE - 1; // overflows during the test
   private long wallMillis;
   private long leaseEndsAt = nanos + Duration.ofHours(1).toNanos();
-  private final SendWindow window = open();
+  private int questions;
+  private Invocation.Recheck store = (id, keepsWaiting) -> Optional.empty();
+ private final SendWindow window = open();
 
   private SendWindow open() {
-    return new SendWindow(
-        LIMIT,
-        false,
-        now -> leaseEndsAt - now > 0,
+    var opened = new SendWindow(1, LIMIT, false, now -> leaseEndsAt - now > 0,
+        (id, keepsWaiting) -> { questions++; return store.refusal(id, keepsWaiting); },
         SendWindow.newClock(() -> nanos, () -> wallMillis));
+    opened.noteCommit(1);
+    return opened;
   }
 
   private static boolean passes(SendWindow checked) {
@@ -53,6 +69,62 @@ class SendWindowTest {
     wallMillis += 1_000;
 
     assertThat(passes(window)).isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 100, 0", "60, 60, 1", "101, 100, 1", "101, 101, 2"})
+  void store_isAskedOnlyAfterADelay(long beforeTheCall, long beforeTheWrite, int expected) {
+    wallMillis += beforeTheCall;
+    window.askStoreIfDelayed();
+    wallMillis += beforeTheWrite;
+
+    assertThat(passes(window)).isTrue();
+    assertThat(questions).isEqualTo(expected);
+  }
+
+  @Test
+  void approvalAfterTheLimit_permitsNothing() {
+    wallMillis += 101;
+    store = (id, keepsWaiting) -> { wallMillis += LIMIT.toMillis(); return Optional.empty(); };
+
+    assertThat(passes(window)).isFalse();
+  }
+
+  @Test
+  void sendThatReturnsDuringTheQuestion_neitherWaitsNorIsFollowedByARequest() {
+    wallMillis += 101;
+    store = (id, keepsWaiting) -> { CompletableFuture.runAsync(window::close).join(); return Optional.empty(); };
+
+    assertThat(passes(window)).isFalse();
+    assertThat(window.provesNotSent()).isTrue();
+  }
+
+  /** The time limit ends while the pool keeps the query waiting, or after it has failed twice. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void storeWithoutAnAnswer_refusesAtTheLimit(boolean hangs) {
+    Semaphore endOfTest = new Semaphore(0);
+    AtomicInteger calls = new AtomicInteger();
+    InvocationHandler unavailable = (proxy, method, arguments) -> {
+      if (hangs || calls.incrementAndGet() == 3) {
+        synchronized (window) {
+          wallMillis += LIMIT.toMillis();
+        }
+        endOfTest.acquire();
+      }
+      throw new SQLException("unavailable", "08001");
+    };
+    var pool = (DataSource) Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {DataSource.class}, unavailable);
+    UUID any = UUID.randomUUID();
+ var claim = new Claim("scope", 1, any, 1, 1, any);
+ var rechecks = new Rechecks(pool, new StoreIdentity(any, any), 1);
+    store = (id, keepsWaiting) -> rechecks.refusal(claim, id, keepsWaiting);
+    wallMillis += 101;
+
+    assertThat(passes(window)).isFalse();
+
+    endOfTest.release();
+    assertThat(window.close(WorkExit.ambiguous("io"))).isEqualTo(WorkExit.retryBeforeEffect("DUR103"));
   }
 
   @Test

@@ -11,6 +11,7 @@ import dev.handofffence.Limit;
 import dev.handofffence.Provider;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.Schedule;
+import dev.handofffence.SendCheck;
 import dev.handofffence.Work;
 import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContext;
@@ -217,6 +218,7 @@ final class PlanWorkload {
                           .orElseThrow());
           // This executor does not call requireCommitted() to confirm that its handoff committed.
           // The worker therefore runs the statement that checks for the handoff record.
+          SendCheck.current().verify(); // asks the store for the same reason
           return PAID;
         });
     DSLContext application = DSL.using(runtime, SQLDialect.POSTGRES);

@@ -37,12 +37,15 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
+import java.util.stream.IntStream;
 import org.apache.hc.client5.http.impl.classic.HttpClients;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -219,6 +222,32 @@ class HttpClientsTest {
       assertThat(job.effect()).isEqualTo(lookup.equals("200") ? YES : UNKNOWN);
     }
     assertThat(bank.transfers).hasValue(2);
+  }
+
+  /** A default worker runs 32 attempts, and a default client has five connections. */
+  @Test
+  void jobsThatAreCanceledWhileTheyWaitForAConnection_areNotSent() throws Exception {
+    Caller http = Client.REST_CLIENT.create(AN_HOUR, () -> {});
+    var contract = WorkContract.of("queued", String.class, String.class, MANUAL_RESOLUTION).leaseDuration(Duration.ofMinutes(10)).sendTimeLimit(AN_HOUR);
+    List<String> keys = IntStream.range(0, 32).mapToObj(i -> "order-" + i).toList();
+    keys.forEach(key -> queue.enqueueAndCommit(contract.request(key, "42")));
+    bank.answer(Collections.nCopies(5, Bank.SILENCE).toArray(String[]::new));
+    CountDownLatch handedOff = new CountDownLatch(keys.size());
+    var definition = WorkDefinition.of(contract).alwaysAuthorized().send(work -> {
+      handedOff.countDown();
+      return WorkExit.succeeded("http_" + transfer(http, bank, FORMS.get(0)));
+    });
+    var running = CompletableFuture.runAsync(() -> Worker.builder(queue).register(definition).runOnce(keys.size(), Duration.ofMinutes(5)));
+    handedOff.await();
+    bank.transferred.acquire(5);
+
+    keys.forEach(key -> queue.cancel(contract, key));
+    Thread.sleep(110); // a send that is prompt does not ask the store
+    bank.closeConnections();
+    running.join();
+
+    assertThat(bank.transfers).hasValue(5);
+    assertThat(keys).filteredOn(key -> queue.find(contract, key).orElseThrow().effect() == NO).hasSize(27);
   }
 
   /** A time limiter runs the call on its own thread, and the connection drops after a transfer. */

@@ -1,0 +1,86 @@
+package dev.handofffence.internal.handoff;
+
+import dev.handofffence.Problem;
+import dev.handofffence.internal.claim.Claim;
+import dev.handofffence.internal.jdbc.AutocommitConnection;
+import dev.handofffence.internal.log.Failures;
+import dev.handofffence.internal.store.StoreIdentity;
+import dev.handofffence.internal.thread.Threads;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import javax.sql.DataSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Asks the store on behalf of a worker's delayed sends (protocol section 8). Thread-safe.
+ *
+ * <p>The queries borrow from the pool, because the connections that a worker holds renew its leases.
+ * They run on their own threads, because JDBC cannot limit the wait for a pooled connection.
+ */
+public final class Rechecks {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Rechecks.class);
+
+  /** How often a waiting sender looks at its limits, and repeats a query that has failed. */
+  private static final Duration INTERVAL = Duration.ofMillis(100);
+
+  private final DataSource runtime;
+  private final StoreIdentity store;
+  private final Executor threads;
+
+  public Rechecks(DataSource runtime, StoreIdentity store, int maxConnections) {
+    this.runtime = runtime;
+    this.store = store;
+    this.threads = Threads.pool("recheck", maxConnections);
+  }
+
+  /** Implements {@link Invocation.Recheck}. */
+  public Optional<Problem> refusal(Claim claim, long handoffId, BooleanSupplier keepsWaiting) {
+    Question question = new Question(claim, handoffId, keepsWaiting);
+    while (keepsWaiting.getAsBoolean()) {
+      if (!question.isAsked) {
+        question.isAsked = true;
+        threads.execute(question::ask);
+      }
+      if (Threads.await(question.answered, INTERVAL)) {
+        return question.answer;
+      }
+    }
+    return Optional.of(Problem.STORE_UNAVAILABLE);
+  }
+
+  private final class Question {
+
+    final CountDownLatch answered = new CountDownLatch(1);
+    volatile Optional<Problem> answer = Optional.of(Problem.STORE_UNAVAILABLE);
+    volatile boolean isAsked;
+
+    private final Claim claim;
+    private final long handoffId;
+    private final BooleanSupplier isAwaited;
+
+    Question(Claim claim, long handoffId, BooleanSupplier isAwaited) {
+      this.claim = claim;
+      this.handoffId = handoffId;
+      this.isAwaited = isAwaited;
+    }
+
+    void ask() {
+      if (!isAwaited.getAsBoolean()) {
+        return;
+      }
+      try {
+        answer = AutocommitConnection.withAnyIsolation(runtime, "Checking a delayed send",
+            connection -> new NetworkTimeout().execute(connection, c -> RecheckSql.refusal(c, store, claim, handoffId)));
+        answered.countDown();
+      } catch (RuntimeException e) {
+        LOG.debug("Job {}: failed to check a delayed send: {}", claim.workId(), Failures.describe(e));
+        isAsked = false;
+      }
+    }
+  }
+}
