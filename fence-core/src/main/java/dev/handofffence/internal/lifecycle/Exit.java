@@ -30,7 +30,7 @@ public enum Exit {
   THROTTLED(Fact.Kind.NOT_SENT, Retry.WITHOUT_USING_AN_ATTEMPT),
   /** This worker cannot decode the payload or create the executor. */
   UNAVAILABLE(Fact.Kind.NOT_SENT, Retry.WITHOUT_USING_AN_ATTEMPT),
-  /** Nothing was sent within the handoff's time limit. Like a lost lease, this is a stall. */
+  /** The time limit or the store has stopped a delayed send. Like a lost lease, this is a stall. */
   SEND_EXPIRED(Fact.Kind.NOT_SENT, Retry.AFTER_LOSS),
   /** The executor reports that it is unknown whether there was an effect. */
   UNKNOWN(Fact.Kind.UNANSWERED, Retry.AFTER_FAILURE),
