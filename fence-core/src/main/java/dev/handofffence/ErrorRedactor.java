@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Removes sensitive data from exceptions before they are logged, stored or passed to a {@link
  * WorkListener}. This applies to exceptions thrown by executors, completion callbacks, reconcilers
- * and listeners. Implementations must be thread-safe.
+ * and listeners, and to each {@link ExitExplanation}. Implementations must be thread-safe.
  *
  * @see WorkQueue.Builder#errorRedactor
  */

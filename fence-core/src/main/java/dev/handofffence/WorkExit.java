@@ -2,6 +2,7 @@ package dev.handofffence;
 
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +31,7 @@ public sealed interface WorkExit<R> {
    * @return the exit
    */
   static <R> WorkExit<R> succeeded(@Nullable R result) {
-    return new WorkExits.Succeeded<>(result, null);
+    return new WorkExits.Succeeded<>(result, null, Optional.empty());
   }
 
   /**
@@ -44,7 +45,7 @@ public sealed interface WorkExit<R> {
    * @throws FenceException DUR100 if the reference is invalid
    */
   static <R> WorkExit<R> succeeded(@Nullable R result, String reference) {
-    return new WorkExits.Succeeded<>(result, Objects.requireNonNull(reference, "reference"));
+    return new WorkExits.Succeeded<>(result, Objects.requireNonNull(reference, "reference"), Optional.empty());
   }
 
   /**
@@ -55,7 +56,7 @@ public sealed interface WorkExit<R> {
    * @return the exit
    */
   static <R> NoEffect<R> retryBeforeEffect(String code) {
-    return new WorkExits.RetryBeforeEffect<>(code);
+    return new WorkExits.RetryBeforeEffect<>(code, Optional.empty());
   }
 
   /**
@@ -70,7 +71,7 @@ public sealed interface WorkExit<R> {
    * @return the exit
    */
   static <R> NoEffect<R> snooze(String code, Duration delay) {
-    return new WorkExits.Snooze<>(code, delay);
+    return new WorkExits.Snooze<>(code, delay, Optional.empty());
   }
 
   /**
@@ -85,7 +86,7 @@ public sealed interface WorkExit<R> {
    * @return the exit
    */
   static <R> NoEffect<R> throttled(String code, Duration retryAfter) {
-    return new WorkExits.Throttled<>(code, retryAfter);
+    return new WorkExits.Throttled<>(code, retryAfter, Optional.empty());
   }
 
   /**
@@ -96,7 +97,7 @@ public sealed interface WorkExit<R> {
    * @return the exit
    */
   static <R> NoEffect<R> failedWithoutEffect(String code) {
-    return new WorkExits.FailedWithoutEffect<>(code);
+    return new WorkExits.FailedWithoutEffect<>(code, Optional.empty());
   }
 
   /**
@@ -108,7 +109,7 @@ public sealed interface WorkExit<R> {
    * @return the exit
    */
   static <R> WorkExit<R> ambiguous(String code) {
-    return new WorkExits.Ambiguous<>(code);
+    return new WorkExits.Ambiguous<>(code, Optional.empty());
   }
 
   /**
@@ -123,7 +124,7 @@ public sealed interface WorkExit<R> {
    * @return the exit
    */
   static <R> WorkExit<R> rejected(String code) {
-    return new WorkExits.Rejected<>(code, null);
+    return new WorkExits.Rejected<>(code, null, Optional.empty());
   }
 
   /**
@@ -136,7 +137,7 @@ public sealed interface WorkExit<R> {
    * @throws FenceException DUR100 if the reference is invalid
    */
   static <R> WorkExit<R> rejected(String code, String reference) {
-    return new WorkExits.Rejected<>(code, Objects.requireNonNull(reference, "reference"));
+    return new WorkExits.Rejected<>(code, Objects.requireNonNull(reference, "reference"), Optional.empty());
   }
 
   /**
@@ -149,7 +150,7 @@ public sealed interface WorkExit<R> {
    * @return the exit
    */
   static <R> WorkExit<R> reconcile(String code) {
-    return new WorkExits.Reconcile<>(code);
+    return new WorkExits.Reconcile<>(code, Optional.empty());
   }
 
   /**
@@ -166,7 +167,7 @@ public sealed interface WorkExit<R> {
    * @throws FenceException DUR100 if an argument is out of range
    */
   static <R> WorkExit<R> pending(String reference, Duration timeout) {
-    return new WorkExits.Pending<>(reference, timeout);
+    return new WorkExits.Pending<>(reference, timeout, Optional.empty());
   }
 
   /**
@@ -201,11 +202,28 @@ public sealed interface WorkExit<R> {
   }
 
   /**
+   * Adds the provider's own words, such as the body of an error response, for the people who look
+   * at the job. The text is stored with the attempt like the message of an exception: it passes the
+   * {@link ErrorRedactor}, is cut to 1,000 characters, and is encrypted and erased with the payload.
+   * It is neither logged nor passed to listeners, and does not affect the outcome.
+   *
+   * @param text the explanation; null or blank for none
+   * @return a copy of this exit with that explanation
+   */
+  WorkExit<R> explanation(@Nullable String text);
+
+  /** {@return the provider's explanation, which {@code toString()} omits} */
+  Optional<String> explanation();
+
+  /**
    * An exit that guarantees the attempt had no effect.
    *
    * @param <R> the result type
    */
-  sealed interface NoEffect<R> extends WorkExit<R> {}
+  sealed interface NoEffect<R> extends WorkExit<R> {
+    @Override
+    NoEffect<R> explanation(@Nullable String text);
+  }
 
   /**
    * The effect occurred. {@code toString()} omits the result.

@@ -53,7 +53,7 @@ class EncryptedDumpTest {
           "hush-conflict-result",
           "hush-operator-result",
           "hush-reconciler-result",
-          "hush-attempt-error",
+          "hush-attempt-error", "hush-explanation",
           "hush-callback-error",
           "hush-stored-schedule",
           "hush-declared-schedule");
@@ -156,7 +156,7 @@ class EncryptedDumpTest {
                 return WorkExit.pending(work.key(), DAY);
               }
               return work.key().contains("-re")
-                  ? WorkExit.ambiguous("timeout")
+                  ? WorkExit.<String>ambiguous("timeout").explanation("hush-explanation")
                   : WorkExit.succeeded("hush-attempt-result", work.key());
             })
         .reconcile(

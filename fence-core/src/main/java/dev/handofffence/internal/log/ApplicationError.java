@@ -44,6 +44,13 @@ public record ApplicationError(
     return describe(error, new RedactedException(error, null));
   }
 
+  /** Puts the explanation of the attempt's exit before this error's message and stack trace. */
+  public ApplicationError explainedBy(ApplicationError explanation) {
+    return new ApplicationError(throwable, exceptionClass, summary,
+        sanitize((explanation.message + "\n" + message).strip(), MAX_MESSAGE),
+        sanitize(explanation.stackTrace + "\nCaused by: " + stackTrace, MAX_TRACE));
+  }
+
   private static ApplicationError describe(Throwable original, Throwable redacted) {
     String message =
         redacted instanceof RedactedException copy ? copy.text() : redacted.getMessage();

@@ -110,7 +110,10 @@ final class Invoker {
     listener.onAttemptStarted(attempt.event(WorkState.LEASED, null, waited));
     try {
       WorkExit<R> exit = invocation.run(() -> registration.executor().execute(work));
-      exit = exit == null ? null : invocation.afterSendChecks(exit);
+      if (exit != null) {
+        exit.explanation().ifPresent(attempt::explain);
+        exit = invocation.afterSendChecks(exit);
+      }
       applyExit(work, registration.contract(), ExitCheck.verify(attempt, invocation, exit));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -1,5 +1,6 @@
 package dev.handofffence.console;
 
+import dev.handofffence.ExitExplanation;
 import dev.handofffence.operator.ErrorSource;
 import dev.handofffence.operator.PermitState;
 import dev.handofffence.operator.PermitView;
@@ -82,14 +83,14 @@ record AttemptsSection(WorkDetails details, List<WorkError> errors, boolean show
   }
 
   private Html error(WorkError error) {
+    boolean isExplanation = error.exceptionClass().equals(ExitExplanation.class.getName());
+    Optional<Html> trace = isExplanation ? Optional.empty() : Optional.of(Html.of(
+        "<details><summary>Stack trace</summary><pre tabindex=\"0\">{}</pre></details>", error.stackTrace()));
     return Html.of(
         "<div class=\"exception\"><strong>{}</strong>{}</div>",
-        error.exceptionClass(),
+        isExplanation ? "Explanation" : error.exceptionClass(),
         showsMessages
-            ? Html.of(
-                "<p>{}</p><details><summary>Stack trace</summary><pre tabindex=\"0\">{}</pre></details>",
-                error.message(),
-                error.stackTrace())
+            ? Html.of("<p>{}</p>{}", error.message(), trace)
             : Html.of("<p>To see the error message, you need permission to read payloads.</p>"));
   }
 }
