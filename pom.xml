@@ -88,6 +88,8 @@
     <hikaricp.version>7.1.0</hikaricp.version>
     <jackson.version>2.23.0</jackson.version>
     <jackson3.version>3.3.0</jackson3.version>
+    <okhttp.version>4.12.0</okhttp.version><!-- oldest supported release -->
+    <okhttp.kotlin.version>1.9.10</okhttp.kotlin.version>
     <checker-qual.version>3.55.1</checker-qual.version>
     <jakarta.xml.bind.version>4.0.2</jakarta.xml.bind.version>
     <jooq.version>3.19.39</jooq.version><!-- latest release line that supports JDK 17 -->

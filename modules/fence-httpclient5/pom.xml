@@ -29,6 +29,7 @@
       <groupId>org.apache.httpcomponents.client5</groupId>
       <artifactId>httpclient5</artifactId>
       <version>${httpclient5.version}</version>
+      <scope>provided</scope><!-- Spring switches to this client as soon as it finds it. -->
     </dependency>
     <dependency>
       <groupId>org.jspecify</groupId>
@@ -59,6 +60,32 @@
       <groupId>dev.handofffence</groupId>
       <artifactId>fence-okhttp</artifactId>
       <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.squareup.okhttp3</groupId>
+      <artifactId>okhttp</artifactId>
+      <version>${okhttp.version}</version>
+      <scope>test</scope>
+      <exclusions>
+        <!-- OkHttp and Okio ask for different versions of Kotlin. -->
+        <exclusion>
+          <groupId>org.jetbrains.kotlin</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.jetbrains.kotlin</groupId>
+      <artifactId>kotlin-stdlib</artifactId>
+      <version>${okhttp.kotlin.version}</version>
+      <scope>test</scope>
+      <exclusions>
+        <!-- Needed only by a compiler. Testcontainers asks for another version. -->
+        <exclusion>
+          <groupId>org.jetbrains</groupId>
+          <artifactId>annotations</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>dev.handofffence</groupId>

@@ -17,7 +17,6 @@
   <properties>
     <maven.deploy.skip>false</maven.deploy.skip>
     <flatten.mode>ossrh</flatten.mode>
-    <okhttp.version>4.12.0</okhttp.version><!-- oldest supported release -->
   </properties>
 
   <dependencies>
@@ -29,6 +28,7 @@
       <groupId>com.squareup.okhttp3</groupId>
       <artifactId>okhttp</artifactId>
       <version>${okhttp.version}</version>
+      <scope>provided</scope>
       <exclusions>
         <!-- OkHttp and Okio ask for different versions of Kotlin. -->
         <exclusion>
@@ -40,7 +40,8 @@
     <dependency>
       <groupId>org.jetbrains.kotlin</groupId>
       <artifactId>kotlin-stdlib</artifactId>
-      <version>1.9.10</version>
+      <version>${okhttp.kotlin.version}</version>
+      <scope>provided</scope>
       <exclusions>
         <!-- Needed only by a compiler. Testcontainers asks for another version. -->
         <exclusion>
