@@ -293,7 +293,8 @@ class EntryAgreementTest extends HandoffFixture {
                 return true;
               });
 
-      assertThat(exit).isEqualTo(SENT);
+      // A send that happens to be delayed asks the store again, and may then see the transition.
+      assertThat(exit).isInstanceOfAny(WorkExit.Succeeded.class, WorkExit.RetryBeforeEffect.class);
       assertThat(second.get(0).result()).as("handoff records").isEqualTo("1");
     }
   }

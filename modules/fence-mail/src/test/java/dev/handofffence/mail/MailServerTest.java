@@ -419,6 +419,17 @@ class MailServerTest {
   }
 
   @Test
+  void cancellationDuringTheConversation_withholdsTheFinalDot() {
+    var afterADelay = CompletableFuture.delayedExecutor(110, TimeUnit.MILLISECONDS);
+    smtp.replyNext(Step.DATA, () -> {
+      queue.cancel(RECEIPT, "order-1");
+      return CompletableFuture.supplyAsync(() -> "354 Go on", afterADelay).join();
+    });
+    send(ADA);
+    assertJob(WorkState.CANCELED, NO, 0);
+  }
+
+  @Test
   void deniedJob_sendsNothing() {
     worker.register(
         WorkDefinition.of(RECEIPT)
