@@ -66,8 +66,8 @@ public interface Handoff<T, R> {
    * Runs and commits the handoff, then calls the provider once on the current thread, without
    * holding a transaction or connection. The provider call is skipped if the handoff is denied, is
    * refused or fails. It is also skipped if the attempt has been canceled or the {@linkplain
-   * WorkContract#sendTimeLimit() time limit} has passed, or if the call is delayed and the store no longer allows it. A transport can repeat these checks
-   * with {@link SendCheck}.
+   * WorkContract#sendTimeLimit() time limit} has passed, or if the call is delayed and the store no
+   * longer allows it. A transport can repeat these checks with {@link SendCheck}.
    *
    * @param send calls the provider, and maps its response to an exit
    * @return the exit to return from {@link WorkExecutor#execute}; the cause of a failure is logged

@@ -138,7 +138,8 @@ public interface HandoffFence {
    *     provider
    * @throws java.util.concurrent.CancellationException if the attempt was canceled or has timed
    *     out, or if its lease or the {@linkplain WorkContract#sendTimeLimit() time limit} has
-   *     expired by the local clock. After a delay, it is also thrown if the store no longer confirms the send, as for {@link SendCheck#verify}; do not call the provider
+   *     expired by the local clock. After a delay, it is also thrown if the store no longer
+   *     confirms the send, as for {@link SendCheck#verify}; do not call the provider
    * @throws FenceException DUR103 if the store or its synchronous standby is unavailable, DUR115 if
    *     the database is a different store or a standby, or DUR108 if the epoch has changed
    */

@@ -48,8 +48,10 @@ public interface SendCheck {
   }
 
   /**
-   * Runs a request that cannot cause a job's effect, such as one for an access token or a lookup. It is neither counted nor refused, whether or not a job is running. If it follows a permitted request, the attempt can no longer
-   * report that it had no effect, but it can still report the provider's rejection.
+   * Runs a request that cannot cause a job's effect, such as one for an access token or a lookup.
+   * It is neither counted nor refused, whether or not a job is running. If it follows a permitted
+   * request, the attempt can no longer report that it had no effect, but it can still report the
+   * provider's rejection.
    *
    * @param <T> the result type
    * @param <X> the exception type
@@ -73,11 +75,15 @@ public interface SendCheck {
    * Asks for permission to write one request now. Call it once per request, after connecting. A
    * refusal is permanent for the handoff.
    *
-   * <p>If the store was last asked more than 100 ms ago, or the handoff's commit has not been verified, this method repeats the fence's checks of the job, but not your authorization. It waits for the answer until the time limit ends, and holds no lock or connection afterward.
+   * <p>If the store was last asked more than 100 ms ago, or the handoff's commit has not been
+   * verified, this method repeats the fence's checks of the job, but not your authorization. It
+   * waits for the answer until the time limit ends, and holds no lock or connection afterward.
    *
-   * @throws SendRefusedException if the request belongs to no send, the handoff's only request has been permitted already, the
-   *     contract's {@linkplain WorkContract#sendTimeLimit() time limit} has passed, the attempt's
-   *     {@linkplain WorkContext#cancellation() token} is canceled, its lease has expired, the store does not confirm the send or the send has already returned; write nothing more and close the connection
+   * @throws SendRefusedException if the request belongs to no send, the handoff's only request has
+   *     been permitted already, the contract's {@linkplain WorkContract#sendTimeLimit() time limit}
+   *     has passed, the attempt's {@linkplain WorkContext#cancellation() token} is canceled, its
+   *     lease has expired, the store does not confirm the send or the send has already returned;
+   *     write nothing more and close the connection
    */
   void verify() throws SendRefusedException;
 

@@ -53,7 +53,8 @@ public interface WorkContext<P, R> extends Work<P, R> {
   /**
    * Carries this job to other threads. The fence, {@link #handOff} and the {@link SendCheck} work
    * in the tasks of the returned executor as they do on the job's own thread. On any other thread,
-   * a handoff is refused with DUR120, and a checked client refuses requests that can have an effect (protocol section 6).
+   * a handoff is refused with DUR120, and a checked client refuses requests that can have an effect
+   * (protocol section 6).
    *
    * <pre>{@code
    * return CompletableFuture.supplyAsync(() -> charge(work), work.carryTo(pool)).join();

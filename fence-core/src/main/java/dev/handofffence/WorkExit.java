@@ -45,7 +45,8 @@ public sealed interface WorkExit<R> {
    * @throws FenceException DUR100 if the reference is invalid
    */
   static <R> WorkExit<R> succeeded(@Nullable R result, String reference) {
-    return new WorkExits.Succeeded<>(result, Objects.requireNonNull(reference, "reference"), Optional.empty());
+    return new WorkExits.Succeeded<>(
+        result, Objects.requireNonNull(reference, "reference"), Optional.empty());
   }
 
   /**
@@ -137,7 +138,8 @@ public sealed interface WorkExit<R> {
    * @throws FenceException DUR100 if the reference is invalid
    */
   static <R> WorkExit<R> rejected(String code, String reference) {
-    return new WorkExits.Rejected<>(code, Objects.requireNonNull(reference, "reference"), Optional.empty());
+    return new WorkExits.Rejected<>(
+        code, Objects.requireNonNull(reference, "reference"), Optional.empty());
   }
 
   /**
@@ -204,8 +206,8 @@ public sealed interface WorkExit<R> {
   /**
    * Adds the provider's own words, such as the body of an error response, for the people who look
    * at the job. The text is stored with the attempt like the message of an exception: it passes the
-   * {@link ErrorRedactor}, is cut to 1,000 characters, and is encrypted and erased with the payload.
-   * It is neither logged nor passed to listeners, and does not affect the outcome.
+   * {@link ErrorRedactor}, is cut to 1,000 characters, and is encrypted and erased with the
+   * payload. It is neither logged nor passed to listeners, and does not affect the outcome.
    *
    * @param text the explanation; null or blank for none
    * @return a copy of this exit with that explanation

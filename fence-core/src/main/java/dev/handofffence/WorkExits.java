@@ -33,7 +33,8 @@ final class WorkExits {
     }
   }
 
-  record RetryBeforeEffect<R>(String code, Optional<String> explanation) implements WorkExit.RetryBeforeEffect<R> {
+  record RetryBeforeEffect<R>(String code, Optional<String> explanation)
+      implements WorkExit.RetryBeforeEffect<R> {
     RetryBeforeEffect {
       code = ExitCodes.sanitize(code);
     }
@@ -49,7 +50,8 @@ final class WorkExits {
     }
   }
 
-  record Snooze<R>(String code, Duration delay, Optional<String> explanation) implements WorkExit.Snooze<R> {
+  record Snooze<R>(String code, Duration delay, Optional<String> explanation)
+      implements WorkExit.Snooze<R> {
     Snooze {
       code = ExitCodes.sanitize(code);
       delay = ExitCodes.clamp(delay);
@@ -66,7 +68,8 @@ final class WorkExits {
     }
   }
 
-  record Throttled<R>(String code, Duration delay, Optional<String> explanation) implements WorkExit.Throttled<R> {
+  record Throttled<R>(String code, Duration delay, Optional<String> explanation)
+      implements WorkExit.Throttled<R> {
     Throttled {
       code = ExitCodes.sanitize(code);
       delay = ExitCodes.clamp(delay);
@@ -83,7 +86,8 @@ final class WorkExits {
     }
   }
 
-  record FailedWithoutEffect<R>(String code, Optional<String> explanation) implements WorkExit.FailedWithoutEffect<R> {
+  record FailedWithoutEffect<R>(String code, Optional<String> explanation)
+      implements WorkExit.FailedWithoutEffect<R> {
     FailedWithoutEffect {
       code = ExitCodes.sanitize(code);
     }
@@ -115,7 +119,8 @@ final class WorkExits {
     }
   }
 
-  record Rejected<R>(String code, @Nullable String reference, Optional<String> explanation) implements WorkExit.Rejected<R> {
+  record Rejected<R>(String code, @Nullable String reference, Optional<String> explanation)
+      implements WorkExit.Rejected<R> {
     Rejected {
       code = ExitCodes.sanitize(code);
       if (reference != null) {
@@ -150,7 +155,8 @@ final class WorkExits {
     }
   }
 
-  record Pending<R>(String reference, Duration timeout, Optional<String> explanation) implements WorkExit.Pending<R> {
+  record Pending<R>(String reference, Duration timeout, Optional<String> explanation)
+      implements WorkExit.Pending<R> {
     Pending {
       Arguments.reference(reference);
       Arguments.between("timeout", timeout, Duration.ofSeconds(1), Duration.ofDays(366));

@@ -37,7 +37,8 @@ class DelayedSendTest {
   private final WorkQueue queue = STORE.queue().scope(scope);
   private final AtomicInteger authorizations = new AtomicInteger();
   private final AtomicInteger requests = new AtomicInteger();
-  private final AtomicReference<WorkExit<String>> exit = new AtomicReference<>(WorkExit.ambiguous("none"));
+  private final AtomicReference<WorkExit<String>> exit =
+      new AtomicReference<>(WorkExit.ambiguous("none"));
 
   /** No lease renewal can bring the news, and a single failure would open the circuit. */
   private final WorkContract<String, String> contract =
@@ -75,7 +76,14 @@ class DelayedSendTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"SCOPE_DISABLED", "LEASE_EXPIRED", "DEADLINE_PASSED", "EFFECT_CONFIRMED", "EPOCH_MISMATCH"})
+  @EnumSource(
+      names = {
+        "SCOPE_DISABLED",
+        "LEASE_EXPIRED",
+        "DEADLINE_PASSED",
+        "EFFECT_CONFIRMED",
+        "EPOCH_MISMATCH"
+      })
   void whateverWouldRefuseAHandoff_refusesTheSend(Problem problem) {
     run(Delay.IN_THE_CLIENT, work -> cause(problem, work));
 
@@ -88,7 +96,8 @@ class DelayedSendTest {
       case SCOPE_DISABLED -> STORE.operator().disableScope(scope, AuditInfo.reason("test"));
       case LEASE_EXPIRED -> STORE.expireLease(work.workId());
       case DEADLINE_PASSED -> STORE.passDeadline(work.workId());
-      case EFFECT_CONFIRMED -> queue.reportOutcome(contract, work.providerKey(), "tr_1", Evidence.applied("sent"));
+      case EFFECT_CONFIRMED ->
+          queue.reportOutcome(contract, work.providerKey(), "tr_1", Evidence.applied("sent"));
       case EPOCH_MISMATCH -> {
         STORE.rotateEpoch();
         STORE.confirmNoDataLoss();
@@ -99,10 +108,16 @@ class DelayedSendTest {
 
   @Test
   void requestBeforeTheCommit_isRefused_andUsesNeitherAnAttemptNorTheCircuit() {
-    UUID job = run(work -> db.transactionResult(tx -> {
-      work.fence().execute(tx, (same, token) -> true, work.cancellation()).orElseThrow();
-      return sendChecked();
-    }));
+    UUID job =
+        run(
+            work ->
+                db.transactionResult(
+                    tx -> {
+                      work.fence()
+                          .execute(tx, (same, token) -> true, work.cancellation())
+                          .orElseThrow();
+                      return sendChecked();
+                    }));
 
     assertThat(requests).hasValue(0);
     assertThat(STORE.state(job)).isEqualTo("ready");
@@ -113,38 +128,54 @@ class DelayedSendTest {
 
   @Test
   void uncommittedCancellation_neitherBlocksNorStopsTheSend() {
-    UUID job = run(work -> work.handOff(tx -> true).thenSend(key -> {
-      try (Connection other = STORE.runtime().getConnection()) {
-        other.setAutoCommit(false);
-        queue.in(other).cancel(contract, work.key());
-        pause();
-        WorkExit<String> sent = sendChecked();
-        other.rollback();
-        return sent;
-      }
-    }));
+    UUID job =
+        run(
+            work ->
+                work.handOff(tx -> true)
+                    .thenSend(
+                        key -> {
+                          try (Connection other = STORE.runtime().getConnection()) {
+                            other.setAutoCommit(false);
+                            queue.in(other).cancel(contract, work.key());
+                            pause();
+                            WorkExit<String> sent = sendChecked();
+                            other.rollback();
+                            return sent;
+                          }
+                        }));
 
     assertThat(STORE.state(job)).isEqualTo("succeeded");
   }
 
   private UUID run(Delay delay, Consumer<Work<String, String>> meanwhile) {
-    return run(work -> {
-      WorkExit<String> result = execute(work, delay, () -> { meanwhile.accept(work); pause(); });
-      exit.set(result);
-      return result;
-    });
+    return run(
+        work -> {
+          WorkExit<String> result =
+              execute(
+                  work,
+                  delay,
+                  () -> {
+                    meanwhile.accept(work);
+                    pause();
+                  });
+          exit.set(result);
+          return result;
+        });
   }
 
   private UUID run(Body<String, String> body) {
     UUID job = queue.enqueueAndCommit(Store.request(contract)).workId();
-    WorkListener listener = new WorkListener() {
-      @Override
-      public void onHandoff(Event event) {
-        afterHandoff.run();
-      }
-    };
-    Worker.builder(WorkQueue.builder(db).listener(listener).build()).dispatcher(STORE.dispatcher())
-        .register(Application.definition(contract, body)).runOnce(1, Duration.ofMinutes(5));
+    WorkListener listener =
+        new WorkListener() {
+          @Override
+          public void onHandoff(Event event) {
+            afterHandoff.run();
+          }
+        };
+    Worker.builder(WorkQueue.builder(db).listener(listener).build())
+        .dispatcher(STORE.dispatcher())
+        .register(Application.definition(contract, body))
+        .runOnce(1, Duration.ofMinutes(5));
     return job;
   }
 
@@ -153,9 +184,17 @@ class DelayedSendTest {
       afterHandoff = stall;
       return work.handOff(tx -> authorize()).thenSend(key -> send());
     } else if (delay == Delay.IN_THE_CLIENT) {
-      return work.handOff(tx -> authorize()).thenSend(key -> { stall.run(); return sendChecked(); });
+      return work.handOff(tx -> authorize())
+          .thenSend(
+              key -> {
+                stall.run();
+                return sendChecked();
+              });
     }
-    HandoffResult handoff = db.transactionResult(tx -> work.fence().execute(tx, (same, token) -> authorize(), work.cancellation())).orElseThrow();
+    HandoffResult handoff =
+        db.transactionResult(
+                tx -> work.fence().execute(tx, (same, token) -> authorize(), work.cancellation()))
+            .orElseThrow();
     stall.run();
     try {
       work.fence().requireCommitted(handoff);

@@ -24,15 +24,23 @@ class ExitExplanationTest {
 
   private static final String TEXT = "Card 4242 is blocked";
   private static final String REDACTED = "Card [card] is blocked";
-  private static final WorkExit.NoEffect<String> DECLINED = WorkExit.<String>failedWithoutEffect("declined").explanation(TEXT);
+  private static final WorkExit.NoEffect<String> DECLINED =
+      WorkExit.<String>failedWithoutEffect("declined").explanation(TEXT);
 
   @AutoClose private static final Application APPLICATION = new Application();
 
   static List<WorkExit<String>> exits() {
     Duration hour = Duration.ofHours(1);
-    return List.of(WorkExit.succeeded("sent", "tr_1"), WorkExit.pending("tr_2", hour), WorkExit.rejected("code", "tr_3"),
-        WorkExit.retryBeforeEffect("code"), WorkExit.snooze("code", hour), WorkExit.throttled("code", hour),
-        WorkExit.failedWithoutEffect("code"), WorkExit.ambiguous("code"), WorkExit.reconcile("code"));
+    return List.of(
+        WorkExit.succeeded("sent", "tr_1"),
+        WorkExit.pending("tr_2", hour),
+        WorkExit.rejected("code", "tr_3"),
+        WorkExit.retryBeforeEffect("code"),
+        WorkExit.snooze("code", hour),
+        WorkExit.throttled("code", hour),
+        WorkExit.failedWithoutEffect("code"),
+        WorkExit.ambiguous("code"),
+        WorkExit.reconcile("code"));
   }
 
   @ParameterizedTest
@@ -45,25 +53,37 @@ class ExitExplanationTest {
     assertThat(stored.message()).isEqualTo(REDACTED);
     assertThat(stored.stackTrace()).endsWith(REDACTED).hasLineCount(1);
     assertThat(explained).hasToString(plain.toString());
-    assertThat(List.of(explained.explanation(null), explained.explanation(" "))).containsOnly(plain);
+    assertThat(List.of(explained.explanation(null), explained.explanation(" ")))
+        .containsOnly(plain);
   }
 
   @Test
   void exitThatIsCorrected_keepsItsExplanation() {
-    WorkError stored = errorOf(work -> work.handOff(tx -> true).thenSend(key -> {
-      SendCheck.current().verify();
-      SendCheck.current().begin(); // a repeat makes the exit ambiguous
-      return DECLINED;
-    }));
+    WorkError stored =
+        errorOf(
+            work ->
+                work.handOff(tx -> true)
+                    .thenSend(
+                        key -> {
+                          SendCheck.current().verify();
+                          SendCheck.current().begin(); // a repeat makes the exit ambiguous
+                          return DECLINED;
+                        }));
 
     assertThat(stored.message()).isEqualTo(REDACTED);
   }
 
   @Test
   void mappedException_isKeptBesideTheExplanation() {
-    WorkError stored = errorOf(work -> work.handOff(tx -> true).ifThrown(IllegalStateException.class, e -> DECLINED).thenSend(key -> {
-      throw new IllegalStateException("HTTP 402");
-    }));
+    WorkError stored =
+        errorOf(
+            work ->
+                work.handOff(tx -> true)
+                    .ifThrown(IllegalStateException.class, e -> DECLINED)
+                    .thenSend(
+                        key -> {
+                          throw new IllegalStateException("HTTP 402");
+                        }));
 
     assertThat(stored.exceptionClass()).isEqualTo(IllegalStateException.class.getName());
     assertThat(stored.message()).isEqualTo(REDACTED + "\nHTTP 402");
@@ -78,9 +98,12 @@ class ExitExplanationTest {
   }
 
   private static WorkError errorOf(Body<String, String> body) {
-    WorkQueue queue = WorkQueue.builder(DSL.using(APPLICATION.store.runtime(), SQLDialect.POSTGRES))
-        .errorRedactor(error -> String.valueOf(error.getMessage()).replace("4242", "[card]")).build();
-    var contract = Application.contract(ProviderSafety.MANUAL_RESOLUTION).sendTimeLimit(Duration.ofDays(1));
+    WorkQueue queue =
+        WorkQueue.builder(DSL.using(APPLICATION.store.runtime(), SQLDialect.POSTGRES))
+            .errorRedactor(error -> String.valueOf(error.getMessage()).replace("4242", "[card]"))
+            .build();
+    var contract =
+        Application.contract(ProviderSafety.MANUAL_RESOLUTION).sendTimeLimit(Duration.ofDays(1));
     UUID job = APPLICATION.attempt(queue, contract, body).work();
     WorkOperator operator = APPLICATION.store.operator();
     List<WorkError> errors = operator.errors(operator.list(WorkFilter.byId(job), 1).get(0));

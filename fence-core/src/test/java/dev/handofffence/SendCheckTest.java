@@ -299,13 +299,18 @@ class SendCheckTest {
 
     assertThat(APPLICATION.store.state(job)).isEqualTo("succeeded");
     assertThat(List.of(captured.get(0), captured.get(2), SendCheck.current()))
-        .allSatisfy(check -> assertThatThrownBy(check::verify).hasMessageContainingAll("work.carryTo", "only for a request that cannot cause"));
+        .allSatisfy(
+            check ->
+                assertThatThrownBy(check::verify)
+                    .hasMessageContainingAll(
+                        "work.carryTo", "only for a request that cannot cause"));
   }
 
   /** The answers are for the job's thread, a carried task and another thread. */
   @ParameterizedTest
   @CsvSource({"IDEMPOTENT, PPR", "PROVIDER_KEYED, RRR", "MANUAL_RESOLUTION, RRR"})
-  void requestWithoutAHandoff_passesOnlyInARunningIdempotentJob(ProviderSafety safety, String expected) {
+  void requestWithoutAHandoff_passesOnlyInARunningIdempotentJob(
+      ProviderSafety safety, String expected) {
     StringBuilder answers = new StringBuilder();
     Runnable request = () -> answers.append(perform('P'));
     Executor otherThread = task -> new Thread(task).start();
@@ -328,12 +333,16 @@ class SendCheckTest {
   @Test
   void exemption_needsNoSend_andDoesNotCoverASendInsideIt() {
     StringBuilder answers = new StringBuilder().append(perform('L')).append(perform('P'));
-    Handoff.Send<String> sendTwice = key -> {
-      answers.append(perform('P')).append(perform('P'));
-      return WorkExit.succeeded("sent");
-    };
+    Handoff.Send<String> sendTwice =
+        key -> {
+          answers.append(perform('P')).append(perform('P'));
+          return WorkExit.succeeded("sent");
+        };
 
-    run(contract, shutdown, work -> SendCheck.exempt(() -> work.handOff(tx -> true).thenSend(sendTwice)));
+    run(
+        contract,
+        shutdown,
+        work -> SendCheck.exempt(() -> work.handOff(tx -> true).thenSend(sendTwice)));
 
     assertThat(answers).hasToString("LRPX");
   }

@@ -35,7 +35,8 @@ class PausedWorkerTest {
       assertThat(recovery.claimed()).isZero();
       assertThat(recovery.suspended()).isZero();
       // The worker's next renewal, without which the store would refuse the delayed sends.
-      fixture.store.database.execute("UPDATE durable.dispatch SET lease_expires_at = clock_timestamp() + interval '1 hour'");
+      fixture.store.database.execute(
+          "UPDATE durable.dispatch SET lease_expires_at = clock_timestamp() + interval '1 hour'");
       worker.resume();
 
       assertThat(worker.next()).contains("lateOutcomes=0", "succeeded=4");

@@ -53,7 +53,8 @@ class EncryptedDumpTest {
           "hush-conflict-result",
           "hush-operator-result",
           "hush-reconciler-result",
-          "hush-attempt-error", "hush-explanation",
+          "hush-attempt-error",
+          "hush-explanation",
           "hush-callback-error",
           "hush-stored-schedule",
           "hush-declared-schedule");

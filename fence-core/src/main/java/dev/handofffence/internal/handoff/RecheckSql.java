@@ -30,8 +30,8 @@ import org.jooq.Field;
 import org.jooq.Table;
 
 /**
- * Repeats the fence's checks for a delayed send, in one round trip (protocol section 8). It locks no
- * row, so it neither waits for a cancellation nor delays a lease renewal.
+ * Repeats the fence's checks for a delayed send, in one round trip (protocol section 8). It locks
+ * no row, so it neither waits for a cancellation nor delays a lease renewal.
  */
 final class RecheckSql {
 
@@ -40,14 +40,27 @@ final class RecheckSql {
       Statement.of(select(setLocally("lock_timeout", inline("1s")), StoreSql.EPOCH_LOCK));
 
   private static final Statement CONFIGURE =
-      Statement.of(select(setLocally(StoreSql.SCOPES, HandoffSessionSql.JOB_SCOPES)).select(PlannerSql.USE_INDEXES));
+      Statement.of(
+          select(setLocally(StoreSql.SCOPES, HandoffSessionSql.JOB_SCOPES))
+              .select(PlannerSql.USE_INDEXES));
 
   /** {@link HandoffRowsSql#LOCKED_ROWS} under the same names, but without locks. */
   private static final Table<?> ROWS =
-      select(SCOPE.DISABLED_AT, SCOPE.MOVED_AT).from(SCOPE).where(SCOPE.SCOPE_KEY.eq(HandoffRowsSql.SCOPE_KEY)).asTable("s")
-          .leftJoin(select(WORK.WORK_ID, WORK.FINAL_STATE).from(WORK).where(HandoffRowsSql.WORK_KEY).asTable("w"))
+      select(SCOPE.DISABLED_AT, SCOPE.MOVED_AT)
+          .from(SCOPE)
+          .where(SCOPE.SCOPE_KEY.eq(HandoffRowsSql.SCOPE_KEY))
+          .asTable("s")
+          .leftJoin(
+              select(WORK.WORK_ID, WORK.FINAL_STATE)
+                  .from(WORK)
+                  .where(HandoffRowsSql.WORK_KEY)
+                  .asTable("w"))
           .on(trueCondition())
-          .leftJoin(select(HandoffRowsSql.DISPATCH_COLUMNS).from(DISPATCH).where(HandoffRowsSql.DISPATCH_KEY).asTable("d"))
+          .leftJoin(
+              select(HandoffRowsSql.DISPATCH_COLUMNS)
+                  .from(DISPATCH)
+                  .where(HandoffRowsSql.DISPATCH_KEY)
+                  .asTable("d"))
           .on(trueCondition())
           .leftJoin(select(PERMIT.STATE).from(PERMIT).where(HandoffRowsSql.PERMIT_KEY).asTable("p"))
           .on(trueCondition());
@@ -56,20 +69,28 @@ final class RecheckSql {
   private static final Field<Boolean> IS_PRIMARY =
       field(HandoffSessionSql.CURRENT_READ_ONLY.eq(inline("off"))).as("is_primary");
 
-  private static final Statement READ_REFUSAL = Statement.ofRows(select(HandoffRowsSql.REFUSAL, IS_PRIMARY).from(ROWS));
+  private static final Statement READ_REFUSAL =
+      Statement.ofRows(select(HandoffRowsSql.REFUSAL, IS_PRIMARY).from(ROWS));
 
   private static final Statement READ_RECORD =
-      Statement.ofRows(select(HANDOFF.HANDOFF_ID).from(HANDOFF).where(HandoffRowsSql.HANDOFF_KEY).and(HANDOFF.HANDOFF_ID.eq(HandoffRowsSql.HANDOFF_ID)));
+      Statement.ofRows(
+          select(HANDOFF.HANDOFF_ID)
+              .from(HANDOFF)
+              .where(HandoffRowsSql.HANDOFF_KEY)
+              .and(HANDOFF.HANDOFF_ID.eq(HandoffRowsSql.HANDOFF_ID)));
 
-  private static final Script RECHECK = Script.of(LOCK_EPOCH, CONFIGURE, StoreSql.READ, READ_RECORD, READ_REFUSAL);
+  private static final Script RECHECK =
+      Script.of(LOCK_EPOCH, CONFIGURE, StoreSql.READ, READ_RECORD, READ_REFUSAL);
 
   private RecheckSql() {}
 
   /** Returns why the handoff does not authorize a send now, or empty if it does. */
-  static Optional<Problem> refusal(Connection connection, StoreIdentity store, Claim claim, long handoffId) throws SQLException {
+  static Optional<Problem> refusal(
+      Connection connection, StoreIdentity store, Claim claim, long handoffId) throws SQLException {
     Binds binds = HandoffRowsSql.bind(claim).set(HandoffRowsSql.HANDOFF_ID, handoffId);
     Results results = new RoundTrip().add(RECHECK, binds).executePrepared(connection);
-    return StoreCheck.problem(StoreSql.store(results.of(StoreSql.READ)), store).or(() -> refusalOfRows(results));
+    return StoreCheck.problem(StoreSql.store(results.of(StoreSql.READ)), store)
+        .or(() -> refusalOfRows(results));
   }
 
   private static Optional<Problem> refusalOfRows(Results results) {
@@ -83,6 +104,8 @@ final class RecheckSql {
     if (refusal != null) {
       return Optional.of(RowRefusal.valueOf(refusal).problem());
     }
-    return results.of(READ_RECORD).isEmpty() ? Optional.of(Problem.HANDOFF_NOT_COMMITTED) : Optional.empty();
+    return results.of(READ_RECORD).isEmpty()
+        ? Optional.of(Problem.HANDOFF_NOT_COMMITTED)
+        : Optional.empty();
   }
 }

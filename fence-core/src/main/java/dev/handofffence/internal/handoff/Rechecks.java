@@ -18,8 +18,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Asks the store on behalf of a worker's delayed sends (protocol section 8). Thread-safe.
  *
- * <p>The queries borrow from the pool, because the connections that a worker holds renew its leases.
- * They run on their own threads, because JDBC cannot limit the wait for a pooled connection.
+ * <p>The queries borrow from the pool, because the connections that a worker holds renew its
+ * leases. They run on their own threads, because JDBC cannot limit the wait for a pooled
+ * connection.
  */
 public final class Rechecks {
 
@@ -74,11 +75,17 @@ public final class Rechecks {
         return;
       }
       try {
-        answer = AutocommitConnection.withAnyIsolation(runtime, "Checking a delayed send",
-            connection -> new NetworkTimeout().execute(connection, c -> RecheckSql.refusal(c, store, claim, handoffId)));
+        answer =
+            AutocommitConnection.withAnyIsolation(
+                runtime,
+                "Checking a delayed send",
+                connection ->
+                    new NetworkTimeout()
+                        .execute(connection, c -> RecheckSql.refusal(c, store, claim, handoffId)));
         answered.countDown();
       } catch (RuntimeException e) {
-        LOG.debug("Job {}: failed to check a delayed send: {}", claim.workId(), Failures.describe(e));
+        LOG.debug(
+            "Job {}: failed to check a delayed send: {}", claim.workId(), Failures.describe(e));
         isAsked = false;
       }
     }

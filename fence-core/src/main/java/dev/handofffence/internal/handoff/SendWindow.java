@@ -69,7 +69,12 @@ final class SendWindow implements SendCheck {
    *     canceled
    */
   SendWindow(
-      long handoffId, Duration timeLimit, boolean allowsRepeats, LongPredicate isCurrentAt, Invocation.Recheck store, LongSupplier clock) {
+      long handoffId,
+      Duration timeLimit,
+      boolean allowsRepeats,
+      LongPredicate isCurrentAt,
+      Invocation.Recheck store,
+      LongSupplier clock) {
     this.handoffId = handoffId;
     this.store = store;
     this.timeLimit = timeLimit;
@@ -209,7 +214,8 @@ final class SendWindow implements SendCheck {
 
   synchronized String describeRefusal() {
     if (refusalOfStore != null) {
-      return "the store has not confirmed the send: %s %s".formatted(refusalOfStore.code(), refusalOfStore.message());
+      return "the store has not confirmed the send: %s %s"
+          .formatted(refusalOfStore.code(), refusalOfStore.message());
     }
     return EXPIRED.equals(refusal)
         ? "the contract's sendTimeLimit of " + timeLimit.toMillis() + " ms has passed"

@@ -46,7 +46,10 @@ public record ApplicationError(
 
   /** Puts the explanation of the attempt's exit before this error's message and stack trace. */
   public ApplicationError explainedBy(ApplicationError explanation) {
-    return new ApplicationError(throwable, exceptionClass, summary,
+    return new ApplicationError(
+        throwable,
+        exceptionClass,
+        summary,
         sanitize((explanation.message + "\n" + message).strip(), MAX_MESSAGE),
         sanitize(explanation.stackTrace + "\nCaused by: " + stackTrace, MAX_TRACE));
   }

@@ -45,12 +45,26 @@ public final class Threads {
   /** Returns an unbounded pool of platform threads that terminate when idle. */
   public static Executor pool(String name) {
     return new ThreadPoolExecutor(
-        0, Integer.MAX_VALUE, IDLE_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), numbered(name));
+        0,
+        Integer.MAX_VALUE,
+        IDLE_SECONDS,
+        TimeUnit.SECONDS,
+        new SynchronousQueue<>(),
+        numbered(name));
   }
 
-  /** Like {@link #pool(String)}, but tasks wait in arrival order for one of {@code size} threads. */
+  /**
+   * Like {@link #pool(String)}, but tasks wait in arrival order for one of {@code size} threads.
+   */
   public static Executor pool(String name, int size) {
-    var pool = new ThreadPoolExecutor(size, size, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), numbered(name));
+    var pool =
+        new ThreadPoolExecutor(
+            size,
+            size,
+            IDLE_SECONDS,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            numbered(name));
     pool.allowCoreThreadTimeOut(true);
     return pool;
   }
@@ -70,7 +84,8 @@ public final class Threads {
 
   /** Waits for a latch to open. Returns false on timeout. */
   public static boolean await(CountDownLatch latch, Duration timeout) {
-    return waitUntil(() -> latch.getCount() == 0, timeout.toNanos(), n -> latch.await(n, TimeUnit.NANOSECONDS));
+    return waitUntil(
+        () -> latch.getCount() == 0, timeout.toNanos(), n -> latch.await(n, TimeUnit.NANOSECONDS));
   }
 
   /** Waits for a thread to terminate. Returns false on timeout. */

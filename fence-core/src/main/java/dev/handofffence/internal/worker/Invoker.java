@@ -53,8 +53,12 @@ final class Invoker {
             config.store(),
             config.queue().fences(),
             new CommitVerifier(config.runtimeDataSource(), config.store()));
-    this.rechecks = new Rechecks(config.runtimeDataSource(), config.store(), Math.min(config.concurrency(), PoolSize.forHandoffs(config)));
- this.cipher = config.store().cipher();
+    this.rechecks =
+        new Rechecks(
+            config.runtimeDataSource(),
+            config.store(),
+            Math.min(config.concurrency(), PoolSize.forHandoffs(config)));
+    this.cipher = config.store().cipher();
     this.failures = config.failures();
     this.listener = config.queue().listener();
     this.maxResultBytes = config.queue().maxPayloadBytes();
@@ -158,7 +162,11 @@ final class Invoker {
       failureCode = "executor_unavailable";
       var limits =
           new Invocation.Limits(
-              contract.sendTimeLimit(), contract.providerSafety(), now -> isCurrent(attempt, now), (handoffId, keepsWaiting) -> rechecks.refusal(attempt.claim(), handoffId, keepsWaiting));
+              contract.sendTimeLimit(),
+              contract.providerSafety(),
+              now -> isCurrent(attempt, now),
+              (handoffId, keepsWaiting) ->
+                  rechecks.refusal(attempt.claim(), handoffId, keepsWaiting));
       Invocation invocation = binder.prepare(attempt.claim(), limits);
       return new RunningWork<>(attempt, payload, invocation);
     } catch (Throwable e) { // including Errors such as NoClassDefFoundError
@@ -240,7 +248,7 @@ final class Invoker {
 
   private static Exit retryExit(Attempt attempt, Invocation invocation) {
     String refusal = invocation.sendStoppedBy().orElse(null);
- if (wasStopped(attempt) || Problem.CANCELLATION_REQUESTED.code().equals(refusal)) {
+    if (wasStopped(attempt) || Problem.CANCELLATION_REQUESTED.code().equals(refusal)) {
       return Exit.CLAIM_RELEASED;
     }
     return refusal != null ? Exit.SEND_EXPIRED : Exit.RETRY;

@@ -40,7 +40,8 @@ final class RunningWork<P, R> implements WorkContext<P, R> {
             handoff -> attempt.engine().context().slots().connections().handOff(attempt, handoff),
             attempt.token(),
             attempt.leaseToken(),
-            attempt::failed, attempt::explain,
+            attempt::failed,
+            attempt::explain,
             (code, nanos) -> queue.listener().onHandoff(attempt.event(state(), code, nanos)));
   }
 

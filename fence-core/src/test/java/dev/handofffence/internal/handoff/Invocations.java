@@ -39,6 +39,10 @@ public final class Invocations {
         store,
         settings,
         new CommitVerifier(database.runtime(), store),
-        new Invocation.Limits(Duration.ofDays(1), ProviderSafety.IDEMPOTENT, now -> true, (handoffId, keepsWaiting) -> Optional.empty()));
+        new Invocation.Limits(
+            Duration.ofDays(1),
+            ProviderSafety.IDEMPOTENT,
+            now -> true,
+            (handoffId, keepsWaiting) -> Optional.empty()));
   }
 }

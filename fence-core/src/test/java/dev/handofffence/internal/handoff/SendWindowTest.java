@@ -33,12 +33,20 @@ class SendWindowTest {
   private long leaseEndsAt = nanos + Duration.ofHours(1).toNanos();
   private int questions;
   private Invocation.Recheck store = (id, keepsWaiting) -> Optional.empty();
- private final SendWindow window = open();
+  private final SendWindow window = open();
 
   private SendWindow open() {
-    var opened = new SendWindow(1, LIMIT, false, now -> leaseEndsAt - now > 0,
-        (id, keepsWaiting) -> { questions++; return store.refusal(id, keepsWaiting); },
-        SendWindow.newClock(() -> nanos, () -> wallMillis));
+    var opened =
+        new SendWindow(
+            1,
+            LIMIT,
+            false,
+            now -> leaseEndsAt - now > 0,
+            (id, keepsWaiting) -> {
+              questions++;
+              return store.refusal(id, keepsWaiting);
+            },
+            SendWindow.newClock(() -> nanos, () -> wallMillis));
     opened.noteCommit(1);
     return opened;
   }
@@ -85,7 +93,11 @@ class SendWindowTest {
   @Test
   void approvalAfterTheLimit_permitsNothing() {
     wallMillis += 101;
-    store = (id, keepsWaiting) -> { wallMillis += LIMIT.toMillis(); return Optional.empty(); };
+    store =
+        (id, keepsWaiting) -> {
+          wallMillis += LIMIT.toMillis();
+          return Optional.empty();
+        };
 
     assertThat(passes(window)).isFalse();
   }
@@ -93,7 +105,11 @@ class SendWindowTest {
   @Test
   void sendThatReturnsDuringTheQuestion_neitherWaitsNorIsFollowedByARequest() {
     wallMillis += 101;
-    store = (id, keepsWaiting) -> { CompletableFuture.runAsync(window::close).join(); return Optional.empty(); };
+    store =
+        (id, keepsWaiting) -> {
+          CompletableFuture.runAsync(window::close).join();
+          return Optional.empty();
+        };
 
     assertThat(passes(window)).isFalse();
     assertThat(window.provesNotSent()).isTrue();
@@ -105,26 +121,31 @@ class SendWindowTest {
   void storeWithoutAnAnswer_refusesAtTheLimit(boolean hangs) {
     Semaphore endOfTest = new Semaphore(0);
     AtomicInteger calls = new AtomicInteger();
-    InvocationHandler unavailable = (proxy, method, arguments) -> {
-      if (hangs || calls.incrementAndGet() == 3) {
-        synchronized (window) {
-          wallMillis += LIMIT.toMillis();
-        }
-        endOfTest.acquire();
-      }
-      throw new SQLException("unavailable", "08001");
-    };
-    var pool = (DataSource) Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {DataSource.class}, unavailable);
+    InvocationHandler unavailable =
+        (proxy, method, arguments) -> {
+          if (hangs || calls.incrementAndGet() == 3) {
+            synchronized (window) {
+              wallMillis += LIMIT.toMillis();
+            }
+            endOfTest.acquire();
+          }
+          throw new SQLException("unavailable", "08001");
+        };
+    var pool =
+        (DataSource)
+            Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {DataSource.class}, unavailable);
     UUID any = UUID.randomUUID();
- var claim = new Claim("scope", 1, any, 1, 1, any);
- var rechecks = new Rechecks(pool, new StoreIdentity(any, any), 1);
+    var claim = new Claim("scope", 1, any, 1, 1, any);
+    var rechecks = new Rechecks(pool, new StoreIdentity(any, any), 1);
     store = (id, keepsWaiting) -> rechecks.refusal(claim, id, keepsWaiting);
     wallMillis += 101;
 
     assertThat(passes(window)).isFalse();
 
     endOfTest.release();
-    assertThat(window.close(WorkExit.ambiguous("io"))).isEqualTo(WorkExit.retryBeforeEffect("DUR103"));
+    assertThat(window.close(WorkExit.ambiguous("io")))
+        .isEqualTo(WorkExit.retryBeforeEffect("DUR103"));
   }
 
   @Test

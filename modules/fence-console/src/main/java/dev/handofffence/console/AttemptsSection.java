@@ -84,8 +84,13 @@ record AttemptsSection(WorkDetails details, List<WorkError> errors, boolean show
 
   private Html error(WorkError error) {
     boolean isExplanation = error.exceptionClass().equals(ExitExplanation.class.getName());
-    Optional<Html> trace = isExplanation ? Optional.empty() : Optional.of(Html.of(
-        "<details><summary>Stack trace</summary><pre tabindex=\"0\">{}</pre></details>", error.stackTrace()));
+    Optional<Html> trace =
+        isExplanation
+            ? Optional.empty()
+            : Optional.of(
+                Html.of(
+                    "<details><summary>Stack trace</summary><pre tabindex=\"0\">{}</pre></details>",
+                    error.stackTrace()));
     return Html.of(
         "<div class=\"exception\"><strong>{}</strong>{}</div>",
         isExplanation ? "Explanation" : error.exceptionClass(),

@@ -47,9 +47,10 @@ public final class SendChecks {
    *       request that has timed out.
    * </ul>
    *
-   * <p>The check is {@link SendCheck#current} of the calling thread, so a request outside a job's send is refused. Requests with a safe method,
-   * such as {@code GET}, are {@linkplain SendCheck#exempt exempt}. Send credentials with the first
-   * request, because the answer to an authentication challenge is a second request.
+   * <p>The check is {@link SendCheck#current} of the calling thread, so a request outside a job's
+   * send is refused. Requests with a safe method, such as {@code GET}, are {@linkplain
+   * SendCheck#exempt exempt}. Send credentials with the first request, because the answer to an
+   * authentication challenge is a second request.
    *
    * @param client a builder with your own settings; its request executor is replaced. Do not use it
    *     again.

@@ -88,7 +88,8 @@ enum Client {
         RequestConfig.custom()
             .setResponseTimeout(Timeout.of(readTimeout))
             .setExpectContinueEnabled(true);
-    var builder = (this == HTTPCLIENT_OF_AN_SDK ? SendChecks.builder() : HttpClients.custom())
+    var builder =
+        (this == HTTPCLIENT_OF_AN_SDK ? SendChecks.builder() : HttpClients.custom())
             .setDefaultRequestConfig(config.build())
             .setDefaultCredentialsProvider(
                 (scope, context) -> new UsernamePasswordCredentials("shop", "secret".toCharArray()))

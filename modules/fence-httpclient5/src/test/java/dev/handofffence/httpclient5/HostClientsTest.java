@@ -27,12 +27,19 @@ class HostClientsTest {
     }
     List<String> inherited = new ArrayList<>();
     for (Path module : modules) {
-      var pom = DocumentBuilderFactory.newInstance().newDocumentBuilder().parse(module.resolve("pom.xml").toFile());
-      XPathFactory.newInstance().newXPath().evaluateExpression(INHERITED_BY_THE_HOST, pom, XPathNodes.class)
+      var pom =
+          DocumentBuilderFactory.newInstance()
+              .newDocumentBuilder()
+              .parse(module.resolve("pom.xml").toFile());
+      XPathFactory.newInstance()
+          .newXPath()
+          .evaluateExpression(INHERITED_BY_THE_HOST, pom, XPathNodes.class)
           .forEach(id -> inherited.add(module.getFileName() + ": " + id.getTextContent()));
     }
 
-    assertThat(inherited).filteredOn(each -> each.matches(".*: (httpclient|httpcore|jetty|reactor-netty|okhttp|feign).*"))
+    assertThat(inherited)
+        .filteredOn(
+            each -> each.matches(".*: (httpclient|httpcore|jetty|reactor-netty|okhttp|feign).*"))
         .containsExactly("fence-stripe: okhttp");
   }
 }

@@ -228,16 +228,28 @@ class HttpClientsTest {
   @Test
   void jobsThatAreCanceledWhileTheyWaitForAConnection_areNotSent() throws Exception {
     Caller http = Client.REST_CLIENT.create(AN_HOUR, () -> {});
-    var contract = WorkContract.of("queued", String.class, String.class, MANUAL_RESOLUTION).leaseDuration(Duration.ofMinutes(10)).sendTimeLimit(AN_HOUR);
+    var contract =
+        WorkContract.of("queued", String.class, String.class, MANUAL_RESOLUTION)
+            .leaseDuration(Duration.ofMinutes(10))
+            .sendTimeLimit(AN_HOUR);
     List<String> keys = IntStream.range(0, 32).mapToObj(i -> "order-" + i).toList();
     keys.forEach(key -> queue.enqueueAndCommit(contract.request(key, "42")));
     bank.answer(Collections.nCopies(5, Bank.SILENCE).toArray(String[]::new));
     CountDownLatch handedOff = new CountDownLatch(keys.size());
-    var definition = WorkDefinition.of(contract).alwaysAuthorized().send(work -> {
-      handedOff.countDown();
-      return WorkExit.succeeded("http_" + transfer(http, bank, FORMS.get(0)));
-    });
-    var running = CompletableFuture.runAsync(() -> Worker.builder(queue).register(definition).runOnce(keys.size(), Duration.ofMinutes(5)));
+    var definition =
+        WorkDefinition.of(contract)
+            .alwaysAuthorized()
+            .send(
+                work -> {
+                  handedOff.countDown();
+                  return WorkExit.succeeded("http_" + transfer(http, bank, FORMS.get(0)));
+                });
+    var running =
+        CompletableFuture.runAsync(
+            () ->
+                Worker.builder(queue)
+                    .register(definition)
+                    .runOnce(keys.size(), Duration.ofMinutes(5)));
     handedOff.await();
     bank.transferred.acquire(5);
 
@@ -247,21 +259,33 @@ class HttpClientsTest {
     running.join();
 
     assertThat(bank.transfers).hasValue(5);
-    assertThat(keys).filteredOn(key -> queue.find(contract, key).orElseThrow().effect() == NO).hasSize(27);
+    assertThat(keys)
+        .filteredOn(key -> queue.find(contract, key).orElseThrow().effect() == NO)
+        .hasSize(27);
   }
 
   /** A time limiter runs the call on its own thread, and the connection drops after a transfer. */
   @ParameterizedTest
   @EnumSource
-  void requestOnAnotherThread_isSentOnceIfTheJobWasCarried_andOtherwiseRefused(Client client) throws IOException {
+  void requestOnAnotherThread_isSentOnceIfTheJobWasCarried_andOtherwiseRefused(Client client)
+      throws IOException {
     Caller http = client.create(AN_HOUR, () -> {});
     Executor limiter = task -> new Thread(task).start();
-    var contract = WorkContract.of("limited", String.class, String.class, MANUAL_RESOLUTION).sendTimeLimit(AN_HOUR);
-    worker.register(WorkDefinition.of(contract).execute(work -> work.handOff(tx -> true).thenSend(key -> {
-      var call = new FutureTask<>(() -> transfer(http, bank, FORMS.get(0)));
-      (work.key().equals("carried") ? work.carryTo(limiter) : limiter).execute(call);
-      return WorkExit.succeeded("http_" + call.get());
-    })));
+    var contract =
+        WorkContract.of("limited", String.class, String.class, MANUAL_RESOLUTION)
+            .sendTimeLimit(AN_HOUR);
+    worker.register(
+        WorkDefinition.of(contract)
+            .execute(
+                work ->
+                    work.handOff(tx -> true)
+                        .thenSend(
+                            key -> {
+                              var call = new FutureTask<>(() -> transfer(http, bank, FORMS.get(0)));
+                              (work.key().equals("carried") ? work.carryTo(limiter) : limiter)
+                                  .execute(call);
+                              return WorkExit.succeeded("http_" + call.get());
+                            })));
 
     worker.run(contract.request("not-carried", "42"));
     assertThat(bank.transfers).hasValue(0);
@@ -277,8 +301,14 @@ class HttpClientsTest {
   void reconciler_canSearchWithAPost(Client client) {
     Caller http = client.create(AN_HOUR, () -> {});
     var contract = WorkContract.of("searched", String.class, String.class, RECONCILE_BEFORE_RETRY);
-    worker.register(WorkDefinition.of(contract).alwaysAuthorized().send(work -> WorkExit.ambiguous("timeout"))
-        .reconcile(LookupDelay.unbounded(), (work, cancellation) -> Evidence.applied("http_" + http.call("POST", bank.url() + "/search", "42"))));
+    worker.register(
+        WorkDefinition.of(contract)
+            .alwaysAuthorized()
+            .send(work -> WorkExit.ambiguous("timeout"))
+            .reconcile(
+                LookupDelay.unbounded(),
+                (work, cancellation) ->
+                    Evidence.applied("http_" + http.call("POST", bank.url() + "/search", "42"))));
 
     worker.run(contract.request("order-1", "42"));
     worker.advance(AN_HOUR);

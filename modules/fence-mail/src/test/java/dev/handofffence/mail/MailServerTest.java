@@ -421,10 +421,12 @@ class MailServerTest {
   @Test
   void cancellationDuringTheConversation_withholdsTheFinalDot() {
     var afterADelay = CompletableFuture.delayedExecutor(110, TimeUnit.MILLISECONDS);
-    smtp.replyNext(Step.DATA, () -> {
-      queue.cancel(RECEIPT, "order-1");
-      return CompletableFuture.supplyAsync(() -> "354 Go on", afterADelay).join();
-    });
+    smtp.replyNext(
+        Step.DATA,
+        () -> {
+          queue.cancel(RECEIPT, "order-1");
+          return CompletableFuture.supplyAsync(() -> "354 Go on", afterADelay).join();
+        });
     send(ADA);
     assertJob(WorkState.CANCELED, NO, 0);
   }

@@ -47,11 +47,11 @@ public final class SendChecks {
    *   <li>The client uses HTTP/1.1, because a request cannot abort a shared HTTP/2 socket.
    * </ul>
    *
-   * <p>The check is {@link SendCheck#current} of the thread that calls {@code Call.execute}, so a request outside a job's send is refused.
-   * Requests with a safe method, such as {@code GET}, are {@linkplain SendCheck#exempt exempt}. To
-   * check such a request, or to send any other with {@code Call.enqueue}, add {@code
-   * tag(SendCheck.class, SendCheck.current())} to it. Send credentials with the first request,
-   * because the answer to an authentication challenge is a second request.
+   * <p>The check is {@link SendCheck#current} of the thread that calls {@code Call.execute}, so a
+   * request outside a job's send is refused. Requests with a safe method, such as {@code GET}, are
+   * {@linkplain SendCheck#exempt exempt}. To check such a request, or to send any other with {@code
+   * Call.enqueue}, add {@code tag(SendCheck.class, SendCheck.current())} to it. Send credentials
+   * with the first request, because the answer to an authentication challenge is a second request.
    *
    * @param client a builder that already has your own interceptors
    * @return the same builder

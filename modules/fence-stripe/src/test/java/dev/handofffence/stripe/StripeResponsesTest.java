@@ -240,13 +240,16 @@ class StripeResponsesTest extends StripeFixture {
 
   @Test
   void cancellationWhileConnecting_stopsThePayment() {
-    var slow = new OkHttpClient.Builder().addNetworkInterceptor(chain -> {
-      if (chain.request().method().equals("POST")) {
-        queue.cancel(CHARGE, KEY);
-        outlast(Duration.ofMillis(110));
-      }
-      return chain.proceed(chain.request());
-    });
+    var slow =
+        new OkHttpClient.Builder()
+            .addNetworkInterceptor(
+                chain -> {
+                  if (chain.request().method().equals("POST")) {
+                    queue.cancel(CHARGE, KEY);
+                    outlast(Duration.ofMillis(110));
+                  }
+                  return chain.proceed(chain.request());
+                });
     worker.register(charges(CHARGE, account.httpClient(slow.build())));
     pay("pm_card_visa");
     assertJob(CHARGE, WorkState.CANCELED, NO);
