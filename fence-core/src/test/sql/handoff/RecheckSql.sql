@@ -1,0 +1,93 @@
+-- RecheckSql.CONFIGURE
+select
+  pg_catalog.set_config('durable.scopes', :scopes, true),
+  pg_catalog.set_config('plan_cache_mode', 'force_generic_plan', true),
+  pg_catalog.set_config('enable_seqscan', 'off', true),
+  pg_catalog.set_config('enable_bitmapscan', 'off', true),
+  pg_catalog.set_config('enable_hashjoin', 'off', true),
+  pg_catalog.set_config('enable_mergejoin', 'off', true),
+  pg_catalog.set_config('enable_material', 'off', true),
+  pg_catalog.set_config('enable_memoize', 'off', true),
+  pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
+  pg_catalog.set_config('jit', 'off', true);
+
+-- RecheckSql.LOCK_EPOCH
+select
+  pg_catalog.set_config('lock_timeout', '1s', true),
+  pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697);
+
+-- RecheckSql.READ_RECORD
+select durable.handoff.handoff_id
+from durable.handoff
+where (
+  durable.handoff.scope_key = :scope_key
+  and durable.handoff.work_id = cast(:work_id as uuid)
+  and durable.handoff.lease_generation = :lease_generation
+  and durable.handoff.handoff_id = :handoff_id
+);
+
+-- RecheckSql.READ_REFUSAL
+select
+  case
+    when s.moved_at is not null then 'SCOPE_MOVED'
+    when s.disabled_at is not null then 'SCOPE_DISABLED'
+    when w.work_id is null then 'WORK_NOT_FOUND'
+    when w.final_state is not null then 'WORK_FAILED_OR_CANCELED'
+    when d.matches_claim is null then 'DISPATCH_ABSENT'
+    when d.matches_claim = false then 'CLAIM_LOST'
+    when d.cancel_requested_at is not null then 'CANCELLATION_REQUESTED'
+    when not ((d.lease_expires_at > pg_catalog.clock_timestamp()) is true) then 'LEASE_EXPIRED'
+    when ((d.deadline_at <= pg_catalog.clock_timestamp()) is true) then 'DEADLINE_PASSED'
+    when p.state is null then 'PERMIT_ABSENT'
+    when p.state <> cast('admitted' as durable.permit_state) then 'PERMIT_SETTLED'
+    when d.may_send = false then 'EFFECT_CONFIRMED'
+  end as refusal,
+  (pg_catalog.current_setting('transaction_read_only') = 'off') as is_primary
+from (
+  select durable.scope.disabled_at, durable.scope.moved_at
+  from durable.scope
+  where durable.scope.scope_key = :scope_key
+) as s
+  left outer join (
+    select durable.work.work_id, durable.work.final_state
+    from durable.work
+    where (
+      durable.work.scope_key = :scope_key
+      and durable.work.work_id = cast(:work_id as uuid)
+    )
+  ) as w
+    on true
+  left outer join (
+    select
+      (
+        durable.dispatch.state = cast('leased' as durable.dispatch_state)
+        and durable.dispatch.lease_generation = :lease_generation
+        and durable.dispatch.lease_owner is not distinct from cast(:lease_owner as uuid)
+      ) as matches_claim,
+      durable.dispatch.may_send,
+      durable.dispatch.cancel_requested_at,
+      durable.dispatch.lease_expires_at,
+      durable.dispatch.deadline_at
+    from durable.dispatch
+    where (
+      durable.dispatch.scope_key = :scope_key
+      and durable.dispatch.work_id = cast(:work_id as uuid)
+    )
+  ) as d
+    on true
+  left outer join (
+    select durable.permit.state
+    from durable.permit
+    where (
+      durable.permit.scope_key = :scope_key
+      and durable.permit.work_id = cast(:work_id as uuid)
+      and durable.permit.lease_generation = :lease_generation
+    )
+  ) as p
+    on true;
+
+-- RecheckSql.RECHECK[0]: RecheckSql.LOCK_EPOCH
+-- RecheckSql.RECHECK[1]: RecheckSql.CONFIGURE
+-- RecheckSql.RECHECK[2]: StoreSql.READ
+-- RecheckSql.RECHECK[3]: RecheckSql.READ_RECORD
+-- RecheckSql.RECHECK[4]: RecheckSql.READ_REFUSAL
