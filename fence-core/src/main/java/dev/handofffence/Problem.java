@@ -124,7 +124,7 @@ public enum Problem {
       "DUR117",
       "The command requires evidence.",
       "An earlier attempt may have had an effect that is unsafe to repeat.",
-      "Check the outcome with the provider and resolve the job with that evidence."),
+      "If the job is checking with the provider, wait for its lookup. Otherwise, find the outcome at the provider and resolve the job."),
   /** DUR118: A conflicting operation is in progress. */
   COMMAND_IN_PROGRESS(
       "DUR118",
@@ -224,6 +224,24 @@ public enum Problem {
       "The job has no ambiguous outcome to resolve.",
       "The outcome was already resolved, or the job was suspended for another reason.",
       "Retry or cancel the job."),
+  /** DUR137: A worker may still send the job's request. */
+  SENDER_AWAITED(
+      "DUR137",
+      "A worker may still send the job's request.",
+      "The worker has lost its lease without reporting its attempt, and is still connected.",
+      "Wait for the worker, or stop it if it is stuck. If it no longer exists, run `fence workers disconnect`. Then check the provider again."),
+  /** DUR138: The job is recovering by itself. */
+  RECOVERING(
+      "DUR138",
+      "The job is recovering by itself.",
+      "A lookup or another attempt is planned, so a bulk command does not rule out its effect.",
+      "Wait, or check this job with the provider and resolve it on its own."),
+  /** DUR139: The job is already due, but is blocked. */
+  WORK_BLOCKED(
+      "DUR139",
+      "The job is already due, but is blocked.",
+      "An earlier job with the same ordering key has not finished.",
+      "Find the earlier job with `fence work show`, and let it finish, resolve it or cancel it."),
   /** DUR140: The effect of this job has already happened. */
   EFFECT_CONFIRMED(
       "DUR140",

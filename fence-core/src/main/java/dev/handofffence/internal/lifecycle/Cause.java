@@ -423,7 +423,9 @@ public sealed interface Cause {
     @Override
     public void apply(Transition to) {
       to.row.notBefore = startTime;
-      to.chosenAttempt = NextAttempt.movedTo(to.job, startTime);
+      boolean staysDue = to.job.isDue() && reaches(to.now, startTime);
+      to.chosenAttempt =
+          staysDue ? NextAttempt.unchanged(to.job) : NextAttempt.movedTo(to.job, startTime);
     }
   }
 }

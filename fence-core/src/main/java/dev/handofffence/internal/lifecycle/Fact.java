@@ -138,7 +138,7 @@ public record Fact(
   }
 
   /** Whether the fact is a lookup's statement that no earlier request had an effect. */
-  boolean rulesOutRequests() {
+  public boolean rulesOutRequests() {
     return switch (kind) {
       case ABSENT, NOT_FOUND -> true;
       case REJECTED -> reference == null && !isOfAttempt();

@@ -165,6 +165,10 @@ public final class Job {
     return row.state.isTerminal();
   }
 
+  boolean isDue() {
+    return row.is(WorkState.READY) && Instants.reaches(now(), row.dueAt);
+  }
+
   boolean needsReview() {
     return row.failoverNo != failoverLog().failoverNo();
   }

@@ -68,6 +68,11 @@ public record Lookup(
         : Optional.empty();
   }
 
+  /** Whether one of the workers may still send a request of a suspended job. */
+  public static boolean awaitsSender(Job job, List<Sender> workers) {
+    return workers.stream().anyMatch(worker -> mayStillSend(worker, job, job.ledger()));
+  }
+
   /** Returns what the lookup means for a suspended job that has not changed since it began. */
   public Cause causeFor(Job job) {
     Ledger ledger = job.ledger();

@@ -91,8 +91,9 @@ record NextAttempt(
   /** Returns the attempt that an operator's retry grants, with a new budget. */
   static NextAttempt afterRetry(Job job, @Nullable Instant notBefore) {
     Instant at = latest(job.now(), notBefore);
+    Instant dueAt = job.isDue() ? job.row.dueAt : at; // keeps its age and its place in the queue
     return new NextAttempt(
-        true, at, at, Math.min(job.row.attempt, job.policy().maxAttempts() - 1), null);
+        true, at, dueAt, Math.min(job.row.attempt, job.policy().maxAttempts() - 1), null);
   }
 
   /** Returns the job's next attempt, moved to another time. */

@@ -61,6 +61,8 @@ public final class Preconditions {
       return job.isFinished() ? Problem.NOT_REQUESTED : Problem.CANCELLATION_REQUESTED;
     } else if ((row.rejected && !filter.includesRejected()) || isScheduledButNotRequested()) {
       return Problem.NOT_REQUESTED;
+    } else if (row.blocked && job.isDue()) {
+      return Problem.WORK_BLOCKED;
     }
     Problem tooLate = refusalToStartAt(isReady() ? job.now() : latest(job.now(), row.notBefore));
     // A finished job is reopened in any case. If it may not send, it then waits for evidence.
@@ -74,6 +76,8 @@ public final class Preconditions {
   @Nullable Problem rescheduleRefusal(Instant startTime) {
     if (!isReady()) {
       return Problem.TRANSITION_REJECTED;
+    } else if (row.blocked && job.isDue() && reaches(job.now(), startTime)) {
+      return Problem.WORK_BLOCKED;
     }
     return isScheduledButNotRequested()
         ? Problem.NOT_REQUESTED
