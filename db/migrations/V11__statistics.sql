@@ -35,7 +35,7 @@ CREATE TABLE durable.backlog_sample
 );
 
 COMMENT ON TABLE durable.backlog_sample IS
-    'The largest sample of queued and retrying jobs per time bucket. An empty contract name marks the total.';
+    'The largest sample of queued, retrying and checking jobs per time bucket. An empty contract name marks the total.';
 
 CREATE VIEW durable.current_bucket WITH (security_invoker = true) AS
 SELECT minutes,
@@ -132,7 +132,11 @@ BEGIN
                       WHERE (x.state = 'ready'
                                  AND (x.lease_generation > 0 OR x.due_at > coalesce(x.not_before, x.horizon))) IS TRUE
                         AND (NOT x.moved AND NOT x.blocked
-                            AND x.due_at > greatest(x.horizon, now())) IS TRUE) ready
+                            AND x.due_at > greatest(x.horizon, now())) IS TRUE
+                      UNION ALL
+                      SELECT x.contract_key, NULL
+                      FROM durable.unfinished_work x
+                      WHERE x.is_suspended AND x.status = 'checking') waiting
                 WHERE (not_before > now()) IS NOT TRUE
                 GROUP BY contract_key) d
                    JOIN durable.contract c USING (contract_key)
@@ -144,10 +148,10 @@ BEGIN
 END
 $$;
 
--- Counts the unfinished jobs of all scopes and, on request, the failed and canceled jobs and the disputed successes.
+-- Counts the jobs of all scopes that are unfinished or need attention and, on request, all failed and canceled jobs.
 CREATE FUNCTION durable.count_jobs(with_finished boolean)
     RETURNS TABLE (contract_name text, status text, code text, effect text, jobs bigint, age interval,
-                   unpaused_age interval, failing_for interval)
+                   unpaused_age interval, failing_for interval, needs_attention boolean)
     LANGUAGE sql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
     SET enable_seqscan = off
@@ -163,31 +167,35 @@ $$
                                              FROM durable.provider_contract m
                                              WHERE m.contract_name = c.name), c.name, g.scope)
                WHERE g.scope <> 0 AND EXISTS (SELECT FROM durable.pause))), '0'),
-           greatest(clock_timestamp() - min(g.first_failure), '0')
-    FROM (SELECT j.contract_key, CASE WHEN j.status IN ('queued', 'retrying') THEN j.scope_key ELSE 0 END AS scope,
-                 j.status, j.code, j.effect,
+           greatest(clock_timestamp() - min(g.first_failure), '0'), g.needs_attention
+    FROM (SELECT j.contract_key,
+                 CASE WHEN j.status IN ('queued', 'retrying', 'checking') THEN j.scope_key ELSE 0 END AS scope,
+                 j.status, j.code, j.effect, j.needs_attention,
                  count(*) AS jobs, min(j.since) AS since, min(j.first_failure) AS first_failure
-          FROM (SELECT d.contract_key, d.scope_key, d.status, d.effect, coalesce(d.leased_at, d.due_at) AS since,
-                       coalesce(d.reason, CASE WHEN d.lease_generation > 0 THEN
+          FROM (SELECT d.contract_key, d.scope_key, d.status, d.effect, d.needs_attention,
+                       CASE WHEN d.status = 'checking' THEN d.next_lookup_at
+                            ELSE coalesce(d.leased_at, d.due_at) END AS since,
+                       coalesce(CASE WHEN d.status <> 'checking' THEN d.reason END, CASE WHEN d.lease_generation > 0 THEN
                            (SELECT p.code
                             FROM durable.permit p
                             WHERE p.scope_key = d.scope_key AND p.work_id = d.work_id AND p.code IS NOT NULL
-                            ORDER BY p.lease_generation DESC LIMIT 1) END) AS code,
-                       CASE WHEN d.status = 'retrying' AND d.lease_generation > 0 THEN
+                            ORDER BY p.lease_generation DESC LIMIT 1) END, d.reason) AS code,
+                       CASE WHEN d.status IN ('retrying', 'checking') AND d.lease_generation > 0 THEN
                            (SELECT p.settled_at
                             FROM durable.permit p
                             WHERE p.scope_key = d.scope_key AND p.work_id = d.work_id AND p.code IS NOT NULL
                             ORDER BY p.lease_generation LIMIT 1) END AS first_failure
-                FROM durable.unfinished_work d
+                FROM (SELECT * FROM durable.unfinished_work OFFSET 0) d -- computes each status only once
                 UNION ALL
                 SELECT w.contract_key, w.scope_key, coalesce(w.final_state::text, 'succeeded'), w.effect,
-                       coalesce(w.finished_at, w.enqueued_at), w.code, NULL
-                FROM durable.finished_work w
-                WHERE with_finished AND w.unsuccessful
-                  AND (SELECT s.moved_at FROM durable.scope s WHERE s.scope_key = w.scope_key) IS NULL) j
-          GROUP BY 1, 2, 3, 4, 5) g,
+                       w.needs_attention, coalesce(w.finished_at, w.enqueued_at), w.code, NULL
+                FROM (SELECT * FROM durable.finished_work x WHERE with_finished AND x.unsuccessful
+                      UNION ALL
+                      SELECT * FROM durable.finished_work x WHERE NOT with_finished AND x.needs_attention) w
+                WHERE (SELECT s.moved_at FROM durable.scope s WHERE s.scope_key = w.scope_key) IS NULL) j
+          GROUP BY 1, 2, 3, 4, 5, 6) g,
          LATERAL (SELECT x.name FROM durable.contract x WHERE x.contract_key = g.contract_key OFFSET 0) c
-    GROUP BY c.name, g.status, g.code, g.effect
+    GROUP BY c.name, g.status, g.code, g.effect, g.needs_attention
 $$;
 
 CREATE FUNCTION durable.count_failing_calls()
@@ -225,7 +233,8 @@ COMMENT ON TABLE durable.shared_count IS
 -- wait for the server. While one caller counts, the others get the previous result.
 CREATE FUNCTION durable.recent_counts()
     RETURNS TABLE (counted_at timestamptz, contract_name text, status text, code text, effect text,
-                   jobs bigint, age interval, unpaused_age interval, failing_for interval, source text, calls bigint)
+                   jobs bigint, age interval, unpaused_age interval, failing_for interval, needs_attention boolean,
+                   source text, calls bigint)
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
     SET intervalstyle = iso_8601
@@ -266,7 +275,7 @@ BEGIN
     SELECT shared.counted_at, r.*
     FROM jsonb_to_recordset(shared.counts || '{}')
              AS r (contract_name text, status text, code text, effect text, jobs bigint, age interval,
-                   unpaused_age interval, failing_for interval, source text, calls bigint);
+                   unpaused_age interval, failing_for interval, needs_attention boolean, source text, calls bigint);
 END
 $$;
 

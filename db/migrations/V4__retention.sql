@@ -31,7 +31,7 @@ COMMENT ON TABLE durable.clock_advance IS
     'The time that the test kit has simulated, which job IDs and history do not reflect. Empty in production.';
 
 CREATE FUNCTION durable.simulated_since(instant timestamptz) RETURNS interval
-    LANGUAGE sql STABLE
+    LANGUAGE sql STABLE SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
 AS
 $$

@@ -98,21 +98,79 @@ SELECT (SELECT s.failover_no FROM durable.server s WHERE s.singleton) AS failove
 
 COMMENT ON VIEW durable.latest_failover IS 'The latest failovers. A job with a lower number may have lost an attempt.';
 
+CREATE TABLE durable.reconciler
+(
+    contract_name text COLLATE "C" NOT NULL,
+    lookup_delay  interval,
+    CONSTRAINT reconciler_pk PRIMARY KEY (contract_name)
+);
+
+COMMENT ON TABLE durable.reconciler IS
+    'The contracts that have a reconciler. It affects the status of their jobs, and never their effect.';
+COMMENT ON COLUMN durable.reconciler.lookup_delay IS 'Null if the delay is unbounded.';
+
+-- Workers call this function regularly. A worker without a reconciler removes its declaration unless a live worker
+-- has one. The delays belong to with_reconciler, and are in ISO 8601 format or 'unbounded'.
+CREATE FUNCTION durable.declare_reconcilers(contracts text[], with_reconciler text[], delays text[]) RETURNS void
+    LANGUAGE plpgsql SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+AS
+$$
+DECLARE
+    c record;
+BEGIN
+    FOR c IN SELECT name, nullif(delays[array_position(with_reconciler, name)], 'unbounded')::interval AS delay
+             FROM unnest(contracts) AS name
+             ORDER BY name
+        LOOP
+            IF c.name <> ALL (with_reconciler) THEN
+                DELETE FROM durable.reconciler r
+                WHERE r.contract_name = c.name
+                  AND NOT EXISTS (SELECT FROM durable.live_worker l JOIN durable.worker w USING (worker_id)
+                                  WHERE c.name = ANY (w.reconcilers));
+            ELSIF NOT EXISTS (SELECT FROM durable.reconciler r
+                              WHERE r.contract_name = c.name AND r.lookup_delay IS NOT DISTINCT FROM c.delay) THEN
+                INSERT INTO durable.reconciler (contract_name, lookup_delay) VALUES (c.name, c.delay)
+                ON CONFLICT (contract_name) DO UPDATE SET lookup_delay = excluded.lookup_delay;
+            END IF;
+        END LOOP;
+END
+$$;
+
 -- A job's row does not change with a failover or the passing of time. These views derive no effect: they show
 -- the one that the library has stored, except that a "no" which awaits a review is not yet known. The library's readers
 -- then consult the job's facts. Each failover advances the revision by 1000, so that the values of lost transactions
 -- are not used again.
+--
+-- The columns needs_attention of this view and the next are the only definition of which jobs need a person (protocol,
+-- "Jobs that need attention"). The rule is in SQL because counts and searches apply it to the whole store.
 CREATE VIEW durable.unfinished_work WITH (security_invoker = true) AS
 SELECT d.scope_key, d.work_id, d.contract_key,
        s.state,
        CASE
            WHEN s.state = 'leased' THEN 'running'
-           WHEN s.state = 'suspended' THEN 'needs_attention'
+           WHEN s.state = 'suspended' THEN CASE WHEN k.is_checking THEN 'checking' ELSE 'needs_attention' END
            WHEN s.state <> 'ready' THEN s.state
            WHEN d.not_before > pg_catalog.statement_timestamp() THEN 'scheduled'
            WHEN d.blocked THEN 'blocked'
            WHEN d.attempt > 0 OR d.due_at > pg_catalog.statement_timestamp() THEN 'retrying'
            ELSE 'queued' END AS status,
+       CASE
+           WHEN s.state = 'suspended' AND k.is_checking IS NOT TRUE THEN true
+           WHEN s.state = 'leased' AND d.lease_expires_at < pg_catalog.statement_timestamp() - interval '5 minutes'
+               THEN true
+           -- Throttling, snoozes and probes consume no retry budget, so they could repeat forever.
+           WHEN s.state <> 'pending' AND d.lease_generation >= 25
+               THEN (SELECT count(*) = 25
+                                AND min(p.granted_at) - durable.simulated_since(min(p.granted_at))
+                                    < pg_catalog.statement_timestamp() - interval '24 hours'
+                     FROM (SELECT p.granted_at
+                           FROM durable.permit p
+                           WHERE p.scope_key = d.scope_key AND p.work_id = d.work_id
+                           ORDER BY p.lease_generation LIMIT 25) p)
+           ELSE false END AS needs_attention,
+       CASE WHEN d.reconcile_at IS NOT NULL THEN k.next_lookup_at END AS next_lookup_at,
+       d.state = 'suspended' AS is_suspended, -- the predicate of dispatch_suspended_idx
        d.reason::text AS reason,
        CASE WHEN d.effect = 'no' AND (d.state = 'leased' OR l.awaits_review) THEN 'unknown'
             ELSE d.effect::text END AS effect,
@@ -130,6 +188,13 @@ FROM durable.dispatch d,
                          WHEN d.reason = 'awaiting_outcome' AND d.due_at > pg_catalog.statement_timestamp()
                              THEN 'pending'
                          ELSE d.state::text END AS state) s,
+     LATERAL (SELECT (SELECT c.name FROM durable.contract c WHERE c.contract_key = d.contract_key) AS name) n,
+     LATERAL (SELECT (SELECT d.reconcile_at FROM durable.reconciler r WHERE r.contract_name = n.name) AS next_lookup_at,
+                     d.reason IN ('reconciliation_required', 'ambiguous_outcome') AND d.reconcile_at IS NOT NULL
+                         AND (SELECT d.due_at + coalesce(r.lookup_delay, '0') + interval '6 hours'
+                                         > pg_catalog.statement_timestamp()
+                              FROM durable.reconciler r
+                              WHERE r.contract_name = n.name) AS is_checking) k,
      LATERAL (SELECT (d.failover_no < t.lossy_failover_no) IS TRUE AS awaits_review) l
 WHERE (NOT d.moved) IS TRUE;
 
@@ -142,7 +207,15 @@ SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_ke
        w.revision + 1000 * (t.failover_no - w.failover_no) AS revision,
        CASE WHEN NOT l.awaits_review THEN w.reference END AS reference,
        w.rejected, w.deadline_at, w.not_before, w.cancel_requested_at, w.ordering_key, w.description,
-       (w.final_state IS NOT NULL OR w.effect <> 'yes') AND w.payload IS NOT NULL AS unsuccessful
+       (w.final_state IS NOT NULL OR w.effect <> 'yes') AND w.payload IS NOT NULL AS unsuccessful,
+       -- A failover has its own alert, so a job with a loss needs a report that puts it in doubt as well.
+       w.effect = 'unknown' AND w.effect IS NOT NULL AND w.payload IS NOT NULL
+           AND (SELECT bool_or(o.kind IN ('lost', 'replayed')) IS NOT TRUE
+                           OR coalesce(w.final_state, 'succeeded') = 'succeeded'
+                           OR coalesce(max(o.entry) FILTER (WHERE o.kind IN ('unanswered', 'accepted', 'applied')), 0)
+                               > coalesce(max(o.entry) FILTER (WHERE o.kind = 'absent'), 0)
+                FROM durable.outcome o
+                WHERE o.scope_key = w.scope_key AND o.work_id = w.work_id) AS needs_attention
 FROM durable.work w,
      durable.latest_failover t,
      LATERAL (SELECT (w.effect = 'no' AND w.failover_no < t.lossy_failover_no) IS TRUE AS awaits_review) l;
@@ -156,7 +229,8 @@ SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_ke
        w.purged, w.description,
        coalesce(d.state, w.final_state::text, applied.state) AS state,
        coalesce(d.status, w.final_state::text, applied.state) AS status,
-       d.reason,
+       coalesce(d.needs_attention, w.needs_attention) AS needs_attention,
+       d.reason, d.next_lookup_at,
        coalesce(waiting.effect, d.effect, w.effect,
                 CASE WHEN w.final_state = 'succeeded' OR applied.state IS NOT NULL THEN 'yes' END) AS effect,
        CASE WHEN w.effect IS NULL THEN coalesce(d.reference, applied.reference, w.reference)

@@ -122,6 +122,17 @@ tests:
       - expr: *firing
         eval_time: 20m
         exp_samples: [{labels: '{alertname="FenceProviderErrors"}', value: 1}]
+  - name: Jobs that recover by themselves raise only FenceProviderErrors
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_work_retrying{contract="charge",code="http_503",effect="unknown"}', values: '3x30'}
+      - {series: 'fence_work_checking{contract="charge",code="http_503",effect="unknown"}', values: '3x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="FenceProviderErrors"}', value: 1}]
   - name: FenceProviderErrors is silent
     interval: 1m
     input_series:
@@ -197,22 +208,22 @@ tests:
       - expr: *firing
         eval_time: 20m
         exp_samples: []
-  - name: FenceWorkSuspended fires
+  - name: FenceWorkNeedsAttention fires
     interval: 1m
     input_series:
       - *healthy
       - *fresh
-      - {series: 'fence_work_suspended{contract="charge",code="manual_resolution",effect="unknown"}', values: '1x30'}
+      - {series: 'fence_work_attention{contract="charge",code="manual_resolution",effect="unknown"}', values: '1x30'}
     promql_expr_test:
       - expr: *firing
         eval_time: 20m
-        exp_samples: [{labels: '{alertname="FenceWorkSuspended"}', value: 1}]
-  - name: FenceWorkSuspended is silent
+        exp_samples: [{labels: '{alertname="FenceWorkNeedsAttention"}', value: 1}]
+  - name: FenceWorkNeedsAttention is silent
     interval: 1m
     input_series:
       - *healthy
       - *fresh
-      - {series: 'fence_work_suspended{contract="charge",code="ambiguous_outcome",effect="unknown"}', values: '_x14 1x15'}
+      - {series: 'fence_work_attention{contract="charge",code="ambiguous_outcome",effect="unknown"}', values: '_x14 1x15'}
     promql_expr_test:
       - expr: *firing
         eval_time: 20m
@@ -536,7 +547,7 @@ tests:
     input_series:
       - *healthy
       - *fresh
-      - {series: 'fence_work_suspended{contract="charge",code="awaiting_sender",effect="unknown"}', values: '1x30'}
+      - {series: 'fence_work_attention{contract="charge",code="awaiting_sender",effect="unknown"}', values: '1x30'}
     promql_expr_test:
       - expr: *firing
         eval_time: 7m
@@ -546,7 +557,7 @@ tests:
     input_series:
       - *healthy
       - *fresh
-      - {series: 'fence_work_suspended{contract="charge",code="awaiting_sender",effect="unknown"}', values: '1x30'}
+      - {series: 'fence_work_attention{contract="charge",code="awaiting_sender",effect="unknown"}', values: '1x30'}
     promql_expr_test:
       - expr: *firing
         eval_time: 4m

@@ -22,13 +22,16 @@ groups:
           summary: "The store-wide gauges are stale or missing"
           description: "The alerts on lag, conflicts and failovers cannot be trusted. Check the log of dev.handofffence.metrics."
       - alert: FenceProviderErrors
-        expr: sum by (contract, code) (max by (contract, code, effect) (fence_work_retrying)) > 5
+        expr: |
+          sum by (contract, code) (
+            max by (__name__, contract, code, effect) ({__name__=~"fence_work_retrying|fence_work_checking"})
+          ) > 5
         for: 30s
         labels:
           severity: page
         annotations:
-          summary: "{{ $value }} {{ $labels.contract }} jobs are retrying after {{ $labels.code }}"
-          description: "The provider is failing or unreachable. Jobs retry automatically; after recovery, run fence work retry to skip the backoff."
+          summary: "{{ $value }} {{ $labels.contract }} jobs are recovering from {{ $labels.code }}"
+          description: "The provider is failing or unreachable. The jobs are retried or looked up automatically, and need no decision."
       - alert: FenceCircuitOpen
         expr: max by (provider) (fence_provider_blocked{reason="circuit_open"}) > 0
         for: 1m
@@ -55,7 +58,7 @@ groups:
           severity: page
         annotations:
           summary: "The oldest {{ $labels.contract }} job has been due for {{ $value | humanizeDuration }}"
-          description: "Workers are too few or lack an executor for this contract, or a limit applies (fence flow status)."
+          description: "Workers are too few or lack an executor or reconciler for this contract, or a limit applies (fence flow status)."
       - alert: FenceWorkBlocked
         expr: max by (contract) (fence_work_blocked_age_seconds) > 3600
         for: 1m
@@ -64,16 +67,17 @@ groups:
         annotations:
           summary: "The oldest blocked {{ $labels.contract }} job has waited for {{ $value | humanizeDuration }}"
           description: "An earlier job with its ordering key has not finished. Run fence work show for the blocked job to find it."
-      - alert: FenceWorkSuspended
-        expr: sum by (contract, code) (max by (contract, code, effect) (fence_work_suspended)) > 0
+      - alert: FenceWorkNeedsAttention
+        # A job that keeps repeating can change its code, which must not restart the alert.
+        expr: sum by (contract) (max by (contract, code, effect) (fence_work_attention)) > 0
         for: 10m
         labels:
           severity: ticket
         annotations:
-          summary: "{{ $value }} {{ $labels.contract }} jobs are suspended: {{ $labels.code }}"
-          description: "Check the outcome with the provider, then resolve the jobs."
+          summary: "{{ $value }} {{ $labels.contract }} jobs need a person"
+          description: "Run fence work list --needs-attention, and fence work show for the next step of each job."
       - alert: FenceAwaitingSender
-        expr: max by (contract) (fence_work_suspended{code="awaiting_sender"}) > 0
+        expr: max by (contract) (fence_work_attention{code="awaiting_sender"}) > 0
         for: 5m
         labels:
           severity: page

@@ -88,6 +88,7 @@ final class DefaultExplanation implements Explanation {
               : new DefaultExplanation("Backing off", work.dueAt());
       case RUNNING -> untimed("Claimed by a worker");
       case PENDING -> new DefaultExplanation("Waiting for the provider's outcome", work.dueAt());
+      case CHECKING -> untimed("Checking with the provider");
       case NEEDS_ATTENTION ->
           untimed(
               isResolved(work)

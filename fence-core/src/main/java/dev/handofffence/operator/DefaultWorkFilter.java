@@ -58,6 +58,16 @@ final class DefaultWorkFilter implements WorkFilter {
   }
 
   @Override
+  public WorkFilter needingAttention() {
+    return with(copy -> copy.needsAttention = true);
+  }
+
+  @Override
+  public boolean needsAttention() {
+    return criteria.needsAttention;
+  }
+
+  @Override
   public WorkFilter keyPrefix(String prefix) {
     Identifiers.key(prefix);
     return with(copy -> copy.keyPrefix = once("keyPrefix", keyPrefix(), prefix));
@@ -262,6 +272,7 @@ final class DefaultWorkFilter implements WorkFilter {
     @Nullable Map<String, String> labels;
     @Nullable String labelValue;
     @Nullable String reference;
+    boolean needsAttention;
     boolean includesScheduled;
     boolean includesCanceled;
     boolean includesRejected;
@@ -283,6 +294,7 @@ final class DefaultWorkFilter implements WorkFilter {
       copy.labels = labels;
       copy.labelValue = labelValue;
       copy.reference = reference;
+      copy.needsAttention = needsAttention;
       copy.includesScheduled = includesScheduled;
       copy.includesCanceled = includesCanceled;
       copy.includesRejected = includesRejected;
@@ -290,22 +302,23 @@ final class DefaultWorkFilter implements WorkFilter {
     }
 
     boolean hasCondition() {
-      return Stream.of(
-              key,
-              keyPrefix,
-              state,
-              status,
-              workId,
-              revision,
-              scope,
-              contract,
-              code,
-              since,
-              effect,
-              labels,
-              labelValue,
-              reference)
-          .anyMatch(Objects::nonNull);
+      return needsAttention
+          || Stream.of(
+                  key,
+                  keyPrefix,
+                  state,
+                  status,
+                  workId,
+                  revision,
+                  scope,
+                  contract,
+                  code,
+                  since,
+                  effect,
+                  labels,
+                  labelValue,
+                  reference)
+              .anyMatch(Objects::nonNull);
     }
   }
 }

@@ -41,7 +41,7 @@ public enum SuspendReason {
   public String description() {
     return switch (this) {
       case AMBIGUOUS_OUTCOME -> "Ambiguous outcome that cannot be retried automatically";
-      case RECONCILIATION_REQUIRED -> "Ambiguous outcome, waiting for a reconciler or an operator";
+      case RECONCILIATION_REQUIRED -> "Ambiguous outcome that no lookup has settled";
       case MANUAL_RESOLUTION -> "Ambiguous outcome that must be resolved manually";
       case AWAITING_OUTCOME -> "The pending outcome did not arrive in time";
       case AWAITING_SENDER -> "Not found at the provider, but a worker may still send";

@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The number of jobs with the same contract, status, code and effect.
+ * The number of jobs with the same contract, status, code, effect and need for attention.
  *
  * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
  */
@@ -17,9 +17,12 @@ public interface WorkCount {
   /** {@return the status of the jobs} */
   WorkStatus status();
 
+  /** {@return whether the jobs {@linkplain WorkView#needsAttention need a person}} */
+  boolean needsAttention();
+
   /**
-   * {@return the suspend reason of suspended jobs, or the final code of finished jobs} For other
-   * jobs, it is the code of their last unsuccessful attempt, if any.
+   * {@return the suspend reason of suspended jobs, or the final code of finished jobs} For checking
+   * jobs and all others, it is the code of their last unsuccessful attempt, if any.
    */
   Optional<String> code();
 
@@ -34,15 +37,18 @@ public interface WorkCount {
 
   /**
    * {@return how long the oldest job has been due, leased, suspended or finished, depending on the
-   * status; zero if all jobs are due in the future}
+   * status; zero if all jobs are due in the future} A checking job is due when its next lookup is.
    */
   Duration age();
 
-  /** {@return like {@code age}, but ignores the queued and retrying jobs that are paused} */
+  /**
+   * {@return like {@code age}, but ignores the queued, retrying and checking jobs that are paused}
+   */
   Duration unpausedAge();
 
   /**
-   * {@return for retrying jobs, the time since their earliest unsuccessful attempt; otherwise zero}
+   * {@return for retrying and checking jobs, the time since their earliest unsuccessful attempt;
+   * otherwise zero}
    */
   Duration failingFor();
 

@@ -106,6 +106,16 @@ public sealed interface WorkFilter permits DefaultWorkFilter {
   WorkFilter status(WorkStatus status);
 
   /**
+   * Matches the jobs that {@linkplain WorkView#needsAttention need a person}, in any state.
+   *
+   * @return a copy with this condition
+   */
+  WorkFilter needingAttention();
+
+  /** {@return whether the filter matches only jobs that need a person} */
+  boolean needsAttention();
+
+  /**
    * Matches jobs whose key starts with a prefix, which is case-sensitive and has no wildcards. If
    * more than 500 keys have the prefix, a search cannot use the key index, and is slower.
    *

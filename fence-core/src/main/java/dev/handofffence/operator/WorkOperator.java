@@ -202,7 +202,8 @@ public interface WorkOperator {
    * Gives ready, suspended, failed or canceled jobs a new retry budget and at least one attempt. A
    * ready job becomes due immediately, even if its {@linkplain WorkView#notBefore() start time} is
    * in the future. A job in any other state still waits for its start time. The provider key does
-   * not change. A {@linkplain WorkStatus#BLOCKED blocked} job stays blocked.
+   * not change. A {@linkplain WorkStatus#BLOCKED blocked} job stays blocked, and is refused if it
+   * is already due (DUR139).
    *
    * <p>A canceled job needs {@link WorkFilter#includingCanceled()}, and a rejected job needs {@link
    * WorkFilter#includingRejected()}. No condition implies these options. A ready job with a future
@@ -241,6 +242,10 @@ public interface WorkOperator {
    * provider rejected the request, the job fails. If the effect was not applied, the job is retried
    * as its contract allows. With {@link ProviderSafety#MANUAL_RESOLUTION}, a job whose effect was
    * not applied instead stays suspended until an operator retries or cancels it.
+   *
+   * <p>"Not applied", and a rejection without a reference, are refused while a worker may still
+   * send the request of a suspended job (DUR137). Unless the filter names one job, they also skip
+   * the unfinished jobs that do not {@linkplain WorkView#needsAttention need attention} (DUR138).
    *
    * <p>A job with an open operation must be named, and resolved as applied or rejected (DUR142). A
    * finished job can be resolved while its effect is unknown; it keeps its state.

@@ -7,8 +7,8 @@ import java.util.function.ToLongFunction;
 
 /**
  * Recent throughput, failures and backlog in all scopes. The backlog consists of queued jobs, which
- * are due but not yet claimed, and retrying jobs, which are waiting for another attempt. Times are
- * by the database clock.
+ * are due but not yet claimed, retrying jobs, which are waiting for another attempt, and checking
+ * jobs, which are waiting for a lookup. Times are by the database clock.
  *
  * <p>Workers report attempts with their heartbeat, so the numbers lag by one heartbeat interval,
  * and a crashed worker's last attempts are missing. Use them for monitoring, not for accounting.
@@ -38,6 +38,12 @@ public interface WorkStatistics {
   /** {@return the counts of unfinished jobs, largest first} */
   List<WorkCount> unfinished();
 
+  /**
+   * {@return the counts of the jobs that {@linkplain WorkView#needsAttention need a person},
+   * whether finished or not, largest first}
+   */
+  List<WorkCount> needingAttention();
+
   /** {@return the counts of failing completion callbacks and reconcilers, largest first} */
   List<FailingCall.Count> failingCalls();
 
@@ -53,9 +59,12 @@ public interface WorkStatistics {
   /** {@return when a purge last ran to its end; empty if none has} */
   Optional<Instant> purgedAt();
 
-  /** {@return the current number of queued and retrying jobs} */
+  /** {@return the current number of queued, retrying and checking jobs} */
   default long backlog() {
-    return count(WorkStatus.QUEUED) + count(WorkStatus.RETRYING);
+    return unfinished().stream()
+        .filter(each -> each.status().isInBacklog())
+        .mapToLong(WorkCount::count)
+        .sum();
   }
 
   /** {@return how {@link #backlog} compares with {@link #earlierBacklog}, if known} */
@@ -129,8 +138,8 @@ public interface WorkStatistics {
     long declined();
 
     /**
-     * {@return the highest number of queued and retrying jobs that was measured in the interval;
-     * empty if no worker measured it}
+     * {@return the largest backlog that was measured in the interval; empty if no worker measured
+     * it}
      */
     Optional<Long> backlog();
   }

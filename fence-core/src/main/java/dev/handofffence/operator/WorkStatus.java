@@ -19,7 +19,12 @@ public enum WorkStatus {
   RETRYING(WorkState.READY),
   /** Accepted by the provider, which reports the outcome later. */
   PENDING(WorkState.PENDING),
-  /** Suspended until an operator or a reconciler acts. */
+  /**
+   * Suspended while the reconciler asks the provider about an ambiguous outcome. The job needs
+   * attention once this has taken six hours longer than its lookup delay.
+   */
+  CHECKING(WorkState.SUSPENDED),
+  /** Suspended, and not expected to continue without an operator. Any lookups continue. */
   NEEDS_ATTENTION(WorkState.SUSPENDED),
   /** The effect occurred. */
   SUCCEEDED(WorkState.SUCCEEDED),
@@ -37,5 +42,10 @@ public enum WorkStatus {
   /** {@return the stored state of a job with this status (protocol section 2)} */
   public WorkState state() {
     return state;
+  }
+
+  /** {@return whether jobs with this status count toward the {@link WorkStatistics#backlog}} */
+  public boolean isInBacklog() {
+    return this == QUEUED || this == RETRYING || this == CHECKING;
   }
 }

@@ -52,6 +52,25 @@ public interface WorkView {
   /** {@return the state as the console and the CLI present it} */
   WorkStatus status();
 
+  /**
+   * {@return whether the job needs a person} Every other unfinished job has a next automatic step.
+   * A job needs a person in these cases (protocol, "Jobs that need attention"):
+   *
+   * <ul>
+   *   <li>Its status is {@link WorkStatus#NEEDS_ATTENTION}.
+   *   <li>It has finished, and its effect is unknown for a reason other than a failover.
+   *   <li>It is neither finished nor pending after 25 claims, the first of them over 24 hours ago.
+   *   <li>Its lease expired over five minutes ago, and no worker has recovered it.
+   * </ul>
+   */
+  boolean needsAttention();
+
+  /**
+   * {@return when the reconciler is next due for this suspended or pending job; empty if the job is
+   * not looked up} Flow control can delay the lookup.
+   */
+  Optional<Instant> nextLookupAt();
+
   /** {@return whether the job is ready and its due time has passed} */
   boolean isDue();
 

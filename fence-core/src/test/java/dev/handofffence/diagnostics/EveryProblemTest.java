@@ -65,6 +65,9 @@ class EveryProblemTest {
       case EVIDENCE_REQUIRED -> fixture.retryAmbiguousJob();
       case NOT_REQUESTED -> fixture.bulkRetryCanceledJob();
       case SEVERAL_JOBS_MATCH -> fixture.cancelBySharedKey();
+      case SENDER_AWAITED -> fixture.resolutionDuringASend();
+      case RECOVERING -> fixture.bulkResolutionOfARetryingJob();
+      case WORK_BLOCKED -> fixture.retryOfABlockedJob();
       case NOT_AMBIGUOUS -> fixture.secondResolution();
       case RESULT_INVALID -> fixture.resolutionWithoutItsResult();
       case COMMAND_IN_PROGRESS -> fixture.cancelLockedJob();

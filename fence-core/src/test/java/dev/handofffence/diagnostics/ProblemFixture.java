@@ -204,6 +204,37 @@ final class ProblemFixture implements AutoCloseable {
     return refused(operator().resolve(WorkFilter.all(), Evidence.notApplied(), TICKET));
   }
 
+  Problem resolutionDuringASend() {
+    enqueue();
+    AtomicReference<CommandResult> result = new AtomicReference<>();
+    worker(
+            WorkDefinition.of(SEND)
+                .alwaysAuthorized()
+                .send(
+                    work -> {
+                      operator().disableScope(SCOPE, TICKET); // ends the lease
+                      result.set(
+                          operator().resolve(WorkFilter.all(), Evidence.notApplied(), TICKET));
+                      return WorkExit.succeeded("sent");
+                    }))
+        .runOnce(1, TIMEOUT);
+    return refused(Objects.requireNonNull(result.get()));
+  }
+
+  Problem bulkResolutionOfARetryingJob() {
+    WorkContract<String, String> keyed = Store.testContract(ProviderSafety.PROVIDER_KEYED);
+    queue().enqueueAndCommit(keyed.request("c", "a note"));
+    worker(Body.jdbcExecutor(keyed, database.runtime(), attempt -> WorkExit.ambiguous("timeout")))
+        .runOnce(1, TIMEOUT);
+    return refused(operator().resolve(WorkFilter.all(), Evidence.notApplied(), TICKET));
+  }
+
+  Problem retryOfABlockedJob() {
+    queue().enqueueAndCommit(SEND.request("first", "").orderingKey("account"));
+    queue().enqueueAndCommit(SEND.request("second", "").orderingKey("account"));
+    return refused(operator().retry(WorkFilter.byKey("second"), TICKET));
+  }
+
   Problem retryPastTheWindow() {
     WorkContract<String, String> keyed = Store.testContract(ProviderSafety.PROVIDER_KEYED);
     UUID work = queue().enqueueAndCommit(keyed.request("c", "a note")).workId();

@@ -5,6 +5,7 @@ import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 
+import dev.handofffence.LookupDelay;
 import dev.handofffence.WorkContract;
 import dev.handofffence.generated.enums.Effect;
 import dev.handofffence.generated.tables.records.StoreRecord;
@@ -91,7 +92,8 @@ public final class Leases {
   private static final Script ENTER = Script.of(PreambleSql.ENTER);
   private static final Script ENTER_BLOCKING = Script.of(PreambleSql.ENTER_BLOCKING, StoreSql.READ);
   private static final Script SUCCEED = Script.of(SucceedSql.SUCCEED);
-  private static final Script DECLARE_CALLBACKS = Script.of(PreambleSql.ENTER, CallbackSql.DECLARE);
+  private static final Script DECLARE_HANDLERS =
+      Script.of(PreambleSql.ENTER, CallbackSql.DECLARE, ReconcilerSql.DECLARE);
 
   private static final Script DECLARE_PROVIDERS =
       Script.of(PreambleSql.ENTER, StoreSql.READ, ProviderSql.DECLARE);
@@ -231,11 +233,16 @@ public final class Leases {
     return results.of(ClaimSql.PROMOTE).stream().mapToInt(row -> row.get(ClaimSql.PROMOTED)).sum();
   }
 
-  /** Stores which of the worker's contracts have a completion callback. */
-  public Results declareCallbacks(Connection runtime, List<String> all, List<String> withCallback)
+  /** Stores which of the worker's contracts have a completion callback or a reconciler. */
+  public Results declareHandlers(
+      Connection runtime,
+      List<String> all,
+      List<String> withCallback,
+      Map<String, LookupDelay> reconcilers)
       throws SQLException {
+    Binds binds = CallbackSql.bind(binds(), all, withCallback);
     return RoundTrip.execute(
-        runtime, DECLARE_CALLBACKS, CallbackSql.bind(binds(), all, withCallback));
+        runtime, DECLARE_HANDLERS, ReconcilerSql.bind(binds, all, reconcilers));
   }
 
   public ServerMonitor server() {

@@ -80,7 +80,7 @@ public final class SendersSql {
   static final Param<UUID> PROVIDER_KEY = param("provider_key", SQLDataType.UUID);
 
   /** Finds the workers that may still be running an attempt of one job. */
-  static final Statement OF_JOB = ofJob();
+  static final Statement OF_JOB = Statement.ofRows(ofJob(isBoundJob(PERMIT), PROVIDER_KEY));
 
   private SendersSql() {}
 
@@ -102,27 +102,27 @@ public final class SendersSql {
     return isTrue(condition(isPooledAndLive).or(Routines.hasSession(worker)));
   }
 
-  private static Statement ofJob() {
+  /** Selects the rows for {@link #sender} of the job that has the given permits and key. */
+  public static Select<?> ofJob(Condition isOwnPermit, Field<UUID> providerKey) {
     Table<?> senders =
         select(PERMIT.LEASE_OWNER.as(ID))
             .from(PERMIT)
-            .where(isBoundJob(PERMIT))
+            .where(isOwnPermit)
             .and(PERMIT.REPORT.eq(inline(FactKind.unanswered)))
             .union(
                 select(WORKER.WORKER_ID)
                     .from(WORKER)
                     .where(WORKER.OVERDUE_JOBS.isNotNull())
-                    .and(PROVIDER_KEY.eq(any(WORKER.OVERDUE_JOBS))))
+                    .and(providerKey.eq(any(WORKER.OVERDUE_JOBS))))
             .offset(inline(0)) // reads the locks only for these workers
             .asTable("senders");
     Field<UUID> id = column(senders, ID);
-    return Statement.ofRows(
-        select(id, field(isConnected(id)).as(IS_CONNECTED), SENDER.HEARTBEAT_AT)
-            .select(field(isTrue(PROVIDER_KEY.eq(any(SENDER.OVERDUE_JOBS)))).as(IS_OVERDUE))
-            .from(senders)
-            .leftJoin(SENDER)
-            .on(SENDER.WORKER_ID.eq(id))
-            .orderBy(id));
+    return select(id, field(isConnected(id)).as(IS_CONNECTED), SENDER.HEARTBEAT_AT)
+        .select(field(isTrue(providerKey.eq(any(SENDER.OVERDUE_JOBS)))).as(IS_OVERDUE))
+        .from(senders)
+        .leftJoin(SENDER)
+        .on(SENDER.WORKER_ID.eq(id))
+        .orderBy(id);
   }
 
   private static Statement ofScope() {

@@ -1,6 +1,7 @@
 package dev.handofffence.internal.worker;
 
 import dev.handofffence.Limit;
+import dev.handofffence.LookupDelay;
 import dev.handofffence.Provider;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
@@ -130,6 +131,13 @@ final class Registrations {
         .filter(
             key -> get(key.name).contract().providerSafety() != ProviderSafety.MANUAL_RESOLUTION)
         .toList();
+  }
+
+  /** Returns the lookup delay of each contract that has a reconciler. */
+  Map<String, LookupDelay> lookupDelays() {
+    Map<String, LookupDelay> delays = new HashMap<>();
+    withReconciler().forEach(key -> delays.put(key.name, get(key.name).definition().lookupDelay()));
+    return delays;
   }
 
   /** Returns the contract versions that have a completion handler, as {@code name/version}. */

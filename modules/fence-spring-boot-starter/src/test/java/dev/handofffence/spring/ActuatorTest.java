@@ -33,7 +33,7 @@ class ActuatorTest {
   private static final List<String> METERS =
       List.of(
           "fence_work_retrying",
-          "fence_work_suspended",
+          "fence_work_attention",
           "fence_failovers_unacknowledged",
           "fence_retention_age_seconds",
           "fence_gauges_age_seconds",
@@ -50,7 +50,7 @@ class ActuatorTest {
       "fence_work_retrying{code=\"IllegalStateException\",contract=\"charge-card\",effect=\"unknown\"}";
   private static final String LAG = "fence_queue_lag_seconds{contract=\"charge-card\"}";
   private static final String SUSPENDED =
-      "fence_work_suspended{code=\"ambiguous_outcome\",contract=\"charge-card\",effect=\"unknown\"}";
+      "fence_work_attention{code=\"ambiguous_outcome\",contract=\"charge-card\",effect=\"unknown\"}";
   private static final String SUCCEEDED =
       "fence_attempts_total{code=\"none\",contract=\"charge-card\",outcome=\"succeeded\"}";
   private static final String RETRIED =

@@ -51,7 +51,8 @@ final class StoreGauges implements AutoCloseable {
   private final MultiGauge retentionAge;
   private final CountGauge queued;
   private final CountGauge retrying;
-  private final CountGauge suspended;
+  private final CountGauge checking;
+  private final CountGauge attention;
   private final CountGauge failingCalls;
   private final CountGauge pending;
   private final CountGauge conflicts;
@@ -76,7 +77,7 @@ final class StoreGauges implements AutoCloseable {
             .register(registry);
     this.queueLag =
         MultiGauge.builder(WorkMetrics.QUEUE_LAG)
-            .description("Time since the oldest ready job became due")
+            .description("Time since the oldest ready job or lookup became due")
             .baseUnit("seconds")
             .register(registry);
     this.blockedAge =
@@ -86,7 +87,7 @@ final class StoreGauges implements AutoCloseable {
             .register(registry);
     this.unpausedLag =
         MultiGauge.builder(WorkMetrics.UNPAUSED_LAG)
-            .description("Time since the oldest ready job that is not paused became due")
+            .description("Time since the oldest ready job or lookup that is not paused became due")
             .baseUnit("seconds")
             .register(registry);
     this.retentionAge =
@@ -107,9 +108,9 @@ final class StoreGauges implements AutoCloseable {
             registry,
             WorkMetrics.CONFLICTS,
             "Unacknowledged outcomes that contradict a job's record");
-    this.suspended =
-        new CountGauge(
-            registry, WorkMetrics.SUSPENDED, "Jobs waiting for a reconciler or an operator");
+    this.checking =
+        new CountGauge(registry, WorkMetrics.CHECKING, "Jobs waiting for a lookup at the provider");
+    this.attention = new CountGauge(registry, WorkMetrics.ATTENTION, "Jobs that need a person");
   }
 
   void start(WorkOperator operator) {
@@ -143,6 +144,7 @@ final class StoreGauges implements AutoCloseable {
       WorkStatistics statistics = operator.statistics(WorkStatistics.Period.HOUR);
       List<PauseView> pauses = operator.flow().pauses();
       update(statistics.unfinished(), !pauses.isEmpty());
+      updateAttention(statistics.needingAttention());
       updateFailingCalls(statistics.failingCalls());
       updateRetention(statistics.purgedAt().map(at -> Duration.between(at, statistics.readAt())));
       flow.update(operator.flow().providers(), pauses);
@@ -167,7 +169,9 @@ final class StoreGauges implements AutoCloseable {
   void update(List<WorkCount> counts, boolean hasPauses) {
     Predicate<WorkCount> isBlocked = each -> each.status() == WorkStatus.BLOCKED;
     Predicate<WorkCount> isWaiting =
-        isBlocked.negate().and(each -> each.state() == WorkState.READY);
+        isBlocked
+            .negate()
+            .and(each -> each.state() == WorkState.READY || each.status().isInBacklog());
     setAge(queueLag, counts.stream().filter(isWaiting), WorkCount::age);
     setAge(blockedAge, counts.stream().filter(isBlocked), WorkCount::age);
     setAge(
@@ -180,8 +184,12 @@ final class StoreGauges implements AutoCloseable {
         WorkCount::count);
     setJobs(
         retrying, counts, each -> each.status() == WorkStatus.RETRYING && each.code().isPresent());
-    setJobs(suspended, counts, each -> each.state() == WorkState.SUSPENDED);
+    setJobs(checking, counts, each -> each.status() == WorkStatus.CHECKING);
     setJobs(pending, counts, each -> each.state() == WorkState.PENDING);
+  }
+
+  void updateAttention(List<WorkCount> counts) {
+    setJobs(attention, counts, WorkCount::needsAttention);
   }
 
   void updateRetention(Optional<Duration> age) {

@@ -77,8 +77,14 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
    */
   public static final String SCHEDULES = "fence.schedules";
 
-  /** Gauge: jobs waiting for a reconciler or an operator, by contract, code and effect. */
-  public static final String SUSPENDED = "fence.work.suspended";
+  /** Gauge: jobs waiting for a lookup at the provider, by contract, code and effect. */
+  public static final String CHECKING = "fence.work.checking";
+
+  /**
+   * Gauge: jobs that {@linkplain dev.handofffence.operator.WorkView#needsAttention need a person},
+   * by contract, code and effect.
+   */
+  public static final String ATTENTION = "fence.work.attention";
 
   /**
    * Gauge: failovers that may have lost commits and that no operator has acknowledged. The {@code

@@ -46,7 +46,12 @@ final class StubViews {
       Duration age,
       Duration unpausedAge,
       Duration failingFor)
-      implements WorkCount {}
+      implements WorkCount {
+    @Override
+    public boolean needsAttention() {
+      return status == WorkStatus.NEEDS_ATTENTION;
+    }
+  }
 
   record Conflict(
       WorkView work,

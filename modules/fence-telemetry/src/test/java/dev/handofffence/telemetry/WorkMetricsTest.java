@@ -11,6 +11,7 @@ import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.ScheduleView;
 import dev.handofffence.operator.WorkConflict;
+import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkView;
@@ -125,8 +126,17 @@ class WorkMetricsTest {
           List.of(new StubViews.Schedules("charge-card", ScheduleView.Status.OVERDUE, 1, 0)));
       store.updateFailingCalls(
           List.of(new StubViews.Calls("charge-card", ErrorSource.CALLBACK, 4)));
-      store.update(
+      List<WorkCount> jobs =
           List.of(
+              new StubViews.Jobs(
+                  "ship",
+                  WorkStatus.CHECKING,
+                  Optional.of("http_503"),
+                  Effect.UNKNOWN,
+                  9,
+                  Duration.ofSeconds(400),
+                  Duration.ZERO,
+                  Duration.ZERO),
               new StubViews.Jobs(
                   "charge-card",
                   WorkStatus.QUEUED,
@@ -180,8 +190,9 @@ class WorkMetricsTest {
                   7,
                   Duration.ofDays(2),
                   Duration.ofSeconds(2),
-                  Duration.ZERO)),
-          true);
+                  Duration.ZERO));
+      store.update(jobs, true);
+      store.updateAttention(jobs);
     }
   }
 
@@ -193,8 +204,10 @@ class WorkMetricsTest {
             "fence_queue_lag_seconds{contract=\"charge-card\"} 90.0",
             "fence_work_retrying{code=\"provider_503\",contract=\"charge-card\",effect=\"no\"} 2.0",
             "fence_work_retrying{code=\"provider_503\",contract=\"charge-card\",effect=\"unknown\"} 4.0",
-            "fence_work_suspended{code=\"ambiguous_outcome\",contract=\"charge-card\",effect=\"unknown\"} 1.0",
+            "fence_work_attention{code=\"ambiguous_outcome\",contract=\"charge-card\",effect=\"unknown\"} 1.0",
             "fence_work_blocked_age_seconds{contract=\"charge-card\"} 3600.0",
+            "fence_work_checking{code=\"http_503\",contract=\"ship\",effect=\"unknown\"} 9.0",
+            "fence_queue_lag_seconds{contract=\"ship\"} 400.0",
             "fence_worker_healthy 1.0",
             "fence_queue_unpaused_lag_seconds{contract=\"charge-card\"} 2.0",
             "fence_work_queued{contract=\"charge-card\"} 3.0",
@@ -209,7 +222,8 @@ class WorkMetricsTest {
             "fence_attempt_wait_seconds_bucket{contract=\"charge-card\",le=\"0.1\"} 0",
             "fence_handoffs_total{code=\"prepared\",contract=\"charge-card\"} 1.0",
             "fence_leases_lost_total{contract=\"charge-card\"} 1.0")
-        .doesNotContain("tenant-a", new UUID(1, 2).toString());
+        .doesNotContain(
+            "fence_work_attention{code=\"http_503\"", "tenant-a", new UUID(1, 2).toString());
   }
 
   @Test

@@ -222,6 +222,7 @@ final class StoreTimeSql {
     tx.execute("delete from durable.unmatched_outcome");
     tx.execute("delete from durable.route");
     tx.execute("delete from durable.callback");
+    tx.execute("delete from durable.reconciler");
     tx.execute("delete from durable.conflict");
     tx.execute("delete from durable.operator_command");
     tx.execute("delete from durable.label");

@@ -6,17 +6,21 @@ import dev.handofffence.generated.Tables;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.jdbc.ServiceRolesSql;
 import dev.handofffence.internal.jdbc.ServiceRolesSql.Role;
+import dev.handofffence.internal.operations.query.CountSql;
 import dev.handofffence.internal.operations.view.Views;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.store.IntegritySql;
+import dev.handofffence.operator.WorkCount;
 import dev.handofffence.store.WorkStore.Finding;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import javax.sql.DataSource;
 import org.postgresql.PGConnection;
 
@@ -121,6 +125,7 @@ final class Doctor {
         this::checkRetention,
         () -> StoreEncryption.diagnose(connection, this::add),
         () -> FailoverDetection.diagnose(connection, this::add),
+        this::checkJobs,
         this::checkConflicts);
   }
 
@@ -296,6 +301,18 @@ final class Doctor {
           "Retention has not run in the last 7 days: payloads, results and stack traces stay forever.",
           "Run fence retention or WorkStore.purge() daily, or set fence.retention.work-ttl.");
     }
+  }
+
+  private void checkJobs() throws SQLException {
+    Map<String, Long> byContract = new TreeMap<>();
+    CountSql.jobs(RoundTrip.query(connection, CountSql.OPEN).stream(), Tables.COUNT_JOBS).stream()
+        .filter(WorkCount::needsAttention)
+        .forEach(count -> byContract.merge(count.contract(), count.count(), Long::sum));
+    byContract.forEach(
+        (contract, jobs) ->
+            add(
+                "Jobs of %s that need attention: %d.".formatted(contract, jobs),
+                "Run fence work list --needs-attention, and fence work show for the next step of each job."));
   }
 
   private void checkConflicts() throws SQLException {

@@ -95,7 +95,9 @@ public final class BulkCommand {
           if (stored.isEmpty()) {
             return CommandResult.of(0, Map.of());
           }
-          CommandBatch batch = new CommandBatch(stored.get(), command, scope, revisions);
+          CommandBatch.Check check =
+              NotAppliedCheck.of(context, spec, command.bindJobs(scope, revisions.keySet()));
+          CommandBatch batch = new CommandBatch(stored.get(), command, scope, revisions, check);
           return context.dryRun() ? dryRun(batch) : batch.execute(context.dataSource());
         });
   }

@@ -1,11 +1,13 @@
 package dev.handofffence.internal.operations.command;
 
 import static dev.handofffence.generated.Tables.OPERATOR_COMMAND;
+import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.WORK_STATE;
 import static dev.handofffence.internal.command.CommandSql.FINGERPRINT;
 import static dev.handofffence.internal.command.CommandSql.REQUIRE_DURABLE_COMMIT;
 import static dev.handofffence.internal.command.CommandSql.TARGETS;
 import static dev.handofffence.internal.command.CommandSql.WORK_IDS;
+import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.store.ScopedSql.BATCH_SCOPES;
 import static dev.handofffence.internal.store.ScopedSql.BATCH_SCOPE_KEY;
 import static dev.handofffence.internal.store.ScopedSql.ROW_COUNT;
@@ -16,11 +18,13 @@ import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectOne;
 
+import dev.handofffence.internal.reconcile.SendersSql;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.ServerSql;
+import java.util.UUID;
 import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.Table;
@@ -47,21 +51,45 @@ final class BulkCommandSql {
           .as("label");
 
   /** Reads the ID and {@link #LABEL} of each target. */
-  static final Statement LABELS = labels();
+  static final Statement LABELS = ofTargets(LABEL);
+
+  /** Reads the status of each target, and whether it needs attention. */
+  static final Statement STATUSES = ofTargets(WORK_STATE.STATUS, WORK_STATE.NEEDS_ATTENTION);
+
+  /** Reads the workers that may have run an attempt of each suspended target. */
+  static final Statement SENDERS = senders();
 
   /** Counts the jobs that a command has changed in a batch of scopes. */
   static final Statement COUNT_CHANGED = countChanged();
 
   private BulkCommandSql() {}
 
-  private static Statement labels() {
-    Table<?> job =
-        select(WORK_STATE.WORK_ID, LABEL)
-            .from(WORK_STATE)
-            .where(ScopedSql.isJob(WORK_STATE, SCOPE_KEY, WORK_IDS.field()))
-            .limit(inline(1))
-            .asTable("job");
+  private static Statement ofTargets(Field<?>... columns) {
+    Table<?> job = target(columns);
     return Statement.ofRows(select(job.fields()).from(TARGETS.table(), lateral(job)));
+  }
+
+  private static Table<?> target(Field<?>... columns) {
+    return select(WORK_STATE.WORK_ID)
+        .select(columns)
+        .from(WORK_STATE)
+        .where(ScopedSql.isJob(WORK_STATE, SCOPE_KEY, WORK_IDS.field()))
+        .limit(inline(1))
+        .asTable("job");
+  }
+
+  private static Statement senders() {
+    Table<?> job = target(WORK_STATE.STATE, WORK_STATE.PROVIDER_KEY);
+    Field<UUID> id = column(job, WORK_STATE.WORK_ID);
+    Table<?> sender =
+        SendersSql.ofJob(
+                ScopedSql.isJob(PERMIT, SCOPE_KEY, id), column(job, WORK_STATE.PROVIDER_KEY))
+            .asTable("found");
+    return Statement.ofRows(
+        select(id)
+            .select(sender.fields())
+            .from(TARGETS.table(), lateral(job), lateral(sender))
+            .where(column(job, WORK_STATE.STATE).eq(inline("suspended"))));
   }
 
   /**

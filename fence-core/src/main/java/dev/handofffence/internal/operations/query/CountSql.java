@@ -34,6 +34,10 @@ public final class CountSql {
   public static final Statement COUNTS =
       Statement.ofRows(select(COUNT_JOBS.fields()).from(COUNT_JOBS.call(inline(true))));
 
+  /** Counts the jobs that are unfinished or need attention. */
+  public static final Statement OPEN =
+      Statement.ofRows(select(COUNT_JOBS.fields()).from(COUNT_JOBS.call(inline(false))));
+
   public static final Statement FAILING_CALLS =
       Statement.ofRows(
           select(
@@ -76,7 +80,8 @@ public final class CountSql {
                     row.get(sameColumn(source, COUNT_JOBS.JOBS)),
                     row.get(sameColumn(source, COUNT_JOBS.AGE)),
                     row.get(sameColumn(source, COUNT_JOBS.UNPAUSED_AGE)),
-                    row.get(sameColumn(source, COUNT_JOBS.FAILING_FOR))))
+                    row.get(sameColumn(source, COUNT_JOBS.FAILING_FOR)),
+                    row.get(sameColumn(source, COUNT_JOBS.NEEDS_ATTENTION))))
         .sorted(Comparator.comparingLong(WorkCount::count).reversed())
         .toList();
   }

@@ -76,6 +76,8 @@ public final class SearchSql {
   static final Param<String> KEY = param("key", SQLDataType.VARCHAR);
   static final Param<String> KEY_PREFIX = param("key_prefix", SQLDataType.VARCHAR);
   private static final Param<String> STATUS = param("status", SQLDataType.VARCHAR);
+  private static final Param<Boolean> NEEDS_ATTENTION =
+      param("needs_attention", SQLDataType.BOOLEAN);
   private static final Param<String> STATE = param("state", SQLDataType.VARCHAR);
   static final Param<String> CONTRACT_NAME = param("contract", SQLDataType.VARCHAR);
   private static final Param<String> EFFECT = param("effect", SQLDataType.VARCHAR);
@@ -226,6 +228,7 @@ public final class SearchSql {
         .set(KEY, filter.key().orElse(ANY))
         .set(KEY_PREFIX, filter.keyPrefix().orElse(ANY))
         .set(STATUS, filter.status().map(Enums::text).orElse(ANY))
+        .set(NEEDS_ATTENTION, filter.needsAttention())
         .set(WORK_ID, filter.workId().orElse(NO_WORK))
         .set(STATE, filter.state().map(Enums::text).orElse(ANY))
         .set(CONTRACT_NAME, filter.contract().orElse(ANY))
@@ -281,6 +284,7 @@ public final class SearchSql {
             .or(column(job, LookupSql.HAS_PENDING_FAILOVER));
     return matchesIfSet(STATE, column(job, WORK_STATE.STATE))
         .and(matchesIfSet(STATUS, column(job, WORK_STATE.STATUS)))
+        .and(condition(NEEDS_ATTENTION).not().or(column(job, WORK_STATE.NEEDS_ATTENTION)))
         .and(matchesKeyPrefix)
         .and(matchesIfSet(SCOPE_ID, column(job, SCOPE.SCOPE_ID)))
         .and(matchesIfSet(CONTRACT_NAME, column(job, CONTRACT.NAME)))

@@ -31,7 +31,6 @@ import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkStatistics;
 import dev.handofffence.operator.WorkStatistics.Bucket;
 import dev.handofffence.operator.WorkStatistics.Period;
-import dev.handofffence.operator.WorkStatus;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -148,7 +147,8 @@ public final class StatisticsSql {
         buckets(results, Resolution.of(period), now),
         results.of(CAUSES).map(StatisticsSql::cause),
         counts.get(0).get(RECENT_COUNTS.COUNTED_AT),
-        jobs,
+        jobs.stream().filter(count -> !count.state().isTerminal()).toList(),
+        jobs.stream().filter(WorkCount::needsAttention).toList(),
         CountSql.calls(counts.stream(), RECENT_COUNTS).stream()
             .filter(count -> isSelected.test(count.contract()))
             .toList(),
@@ -167,9 +167,7 @@ public final class StatisticsSql {
     }
     long backlog =
         jobs.stream()
-            .filter(
-                count ->
-                    count.status() == WorkStatus.QUEUED || count.status() == WorkStatus.RETRYING)
+            .filter(count -> count.status().isInBacklog())
             .mapToLong(WorkCount::count)
             .sum();
     int start = Math.max(0, samples.size() - 2);

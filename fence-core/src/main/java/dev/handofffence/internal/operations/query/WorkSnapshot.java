@@ -30,6 +30,8 @@ record WorkSnapshot(
     String resultFormat,
     WorkState state,
     WorkStatus status,
+    boolean needsAttention,
+    Optional<Instant> nextLookupAt,
     boolean isDue,
     Optional<String> orderingKey,
     Optional<String> blockedBy,

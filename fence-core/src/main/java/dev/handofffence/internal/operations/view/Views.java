@@ -228,7 +228,8 @@ public final class Views {
       long count,
       Duration age,
       Duration unpausedAge,
-      Duration failingFor)
+      Duration failingFor,
+      boolean needsAttention)
       implements dev.handofffence.operator.WorkCount {
     @Override
     public String toString() {
@@ -296,6 +297,7 @@ public final class Views {
       List<dev.handofffence.operator.ErrorGroup> errors,
       Instant countedAt,
       List<dev.handofffence.operator.WorkCount> unfinished,
+      List<dev.handofffence.operator.WorkCount> needingAttention,
       List<dev.handofffence.operator.FailingCall.Count> failingCalls,
       Optional<Long> earlierBacklog,
       List<String> contracts,
@@ -305,6 +307,7 @@ public final class Views {
       buckets = List.copyOf(buckets);
       errors = List.copyOf(errors);
       unfinished = List.copyOf(unfinished);
+      needingAttention = List.copyOf(needingAttention);
       failingCalls = List.copyOf(failingCalls);
       contracts = List.copyOf(contracts);
     }

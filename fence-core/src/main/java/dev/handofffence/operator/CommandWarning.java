@@ -1,0 +1,38 @@
+package dev.handofffence.operator;
+
+/** What a command on jobs risks. The console and the CLI show it to the operator. */
+public enum CommandWarning {
+  /** For a retry. */
+  RETRY,
+  /** For a new start time. */
+  RESCHEDULE,
+  /** For a finding that the effect happened. */
+  APPLIED,
+  /** For a finding that the effect did not happen. */
+  NOT_APPLIED,
+  /** For a finding that the provider rejected the request. */
+  REJECTED,
+  /** For a cancellation. */
+  CANCEL;
+
+  /** {@return English sentences for display; the wording may change in any release} */
+  public String text() {
+    return switch (this) {
+      case RETRY ->
+          "Requests can go to the provider at once. They can charge or pay a customer, and cannot be taken back.";
+      case RESCHEDULE ->
+          "Requests go to the provider at the new time. A customer can be charged or paid earlier or later than agreed.";
+      case APPLIED ->
+          "The provider has not confirmed this, and will not be asked. Your application's completion callbacks"
+              + " run as for a real success, so they can mark an unpaid order as paid and send its receipt.";
+      case NOT_APPLIED ->
+          "The provider has not confirmed this, and will not be asked. If an earlier request did arrive,"
+              + " or still can, a customer can be charged or paid twice.";
+      case REJECTED ->
+          "The provider will not be asked. Your application's completion callbacks run as for a real rejection,"
+              + " so they can mark a paid order as unpaid.";
+      case CANCEL ->
+          "No further request is sent, so a customer may never be charged or paid. A request that was already sent is not taken back.";
+    };
+  }
+}

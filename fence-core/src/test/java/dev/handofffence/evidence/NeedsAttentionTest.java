@@ -1,0 +1,166 @@
+package dev.handofffence.evidence;
+
+import static dev.handofffence.evidence.Shop.ORDER;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.Effect;
+import dev.handofffence.Evidence;
+import dev.handofffence.LookupDelay;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkExit;
+import dev.handofffence.evidence.Bank.Reply;
+import dev.handofffence.operator.WorkCount;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkStatistics;
+import dev.handofffence.operator.WorkStatus;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Tests which jobs need a person, and that all readers agree on them. */
+class NeedsAttentionTest {
+  @AutoClose private final Shop shop = new Shop();
+
+  @BeforeEach
+  void useAReconciler() {
+    shop.deploy(ProviderSafety.RECONCILE_BEFORE_RETRY);
+    shop.reconciles = true;
+  }
+
+  @Test
+  void jobWithAPlannedLookup_isInTheBacklog() {
+    shop.attempt(ORDER, Reply.TIME_OUT);
+
+    assertJob(WorkStatus.CHECKING, false);
+    assertThat(shop.view(ORDER).nextLookupAt()).isPresent();
+    assertThat(shop.counts().get(0).code()).contains("timeout");
+    shop.store.database.execute("SELECT durable.sample_backlog()");
+    assertThat(statistics().backlog()).isOne();
+    assertThat(statistics().earlierBacklog()).contains(1L);
+    assertThat(findings()).noneMatch(finding -> finding.contains("need attention"));
+  }
+
+  @Test
+  void jobWhoseReconcilerIsRemoved_needsAttentionAtOnce() {
+    shop.attempt(ORDER, Reply.TIME_OUT);
+    shop.reconciles = false;
+    shop.run();
+
+    assertJob(WorkStatus.NEEDS_ATTENTION, true);
+    assertThat(shop.view(ORDER).nextLookupAt()).isEmpty();
+    assertThat(findings()).contains("Jobs of charge-card that need attention: 1.");
+  }
+
+  enum Lookups {
+    FAIL,
+    ARE_INCONCLUSIVE,
+    ASK_ANOTHER_ACCOUNT,
+    NEVER_RUN
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void lookupsThatSettleNothing_needAttentionSixHoursAfterTheDelay(Lookups lookups) {
+    shop.lookupDelay = LookupDelay.atMost(Duration.ofDays(2));
+    shop.attempt(ORDER, Reply.TIME_OUT);
+    switch (lookups) {
+      case FAIL ->
+          shop.afterLookup =
+              () -> {
+                throw new IllegalStateException("down");
+              };
+      case ARE_INCONCLUSIVE -> shop.ifAbsent = Evidence.unknown();
+      case ASK_ANOTHER_ACCOUNT -> shop.account = Optional.of(Shop.OTHER_ACCOUNT);
+      case NEVER_RUN -> {}
+    }
+    Runnable lookUp = lookups == Lookups.NEVER_RUN ? () -> {} : shop::run;
+
+    shop.advance(Duration.ofHours(53));
+    lookUp.run();
+    assertJob(WorkStatus.CHECKING, false);
+    assertThat(shop.counts().get(0).age().toHours())
+        .as("lag")
+        .isEqualTo(lookups == Lookups.NEVER_RUN ? 52 : 0);
+
+    shop.advance(Duration.ofHours(2));
+    lookUp.run();
+    assertJob(WorkStatus.NEEDS_ATTENTION, true);
+    assertThat(shop.view(ORDER).nextLookupAt()).isPresent();
+  }
+
+  @Test
+  void jobThatKeepsRepeating_needsAttentionAfterADay() {
+    shop.enqueue(ORDER);
+    for (int i = 0; i < 25; i++) {
+      shop.advance(Duration.ofMinutes(2));
+      shop.run(work -> WorkExit.snooze("not_ready", Duration.ofMinutes(1)));
+    }
+    assertJob(WorkStatus.SCHEDULED, false);
+
+    shop.advance(Duration.ofDays(1));
+    shop.run(work -> WorkExit.snooze("not_ready", Duration.ofMinutes(1)));
+    assertJob(WorkStatus.SCHEDULED, true);
+
+    shop.cancel(ORDER);
+    assertJob(WorkStatus.CANCELED, false);
+  }
+
+  @Test
+  void leaseThatNobodyRecovers_needsAttention() {
+    shop.enqueue(ORDER);
+    Consumer<Reply> resume = shop.freezeInSend(ORDER);
+    assertJob(WorkStatus.RUNNING, false);
+
+    shop.advance(Duration.ofMinutes(6));
+    assertJob(WorkStatus.RUNNING, true);
+    resume.accept(Reply.PAY);
+  }
+
+  @Test
+  void disputedSuccess_needsAttentionUntilItIsResolved() {
+    shop.attempt(ORDER, Reply.PAY);
+    shop.webhook(shop.bank.first(ORDER).decline());
+    assertJob(WorkStatus.SUCCEEDED, true);
+    assertThat(statistics().unfinished()).isEmpty();
+
+    shop.resolve(shop.byId(ORDER), Evidence.notApplied());
+    assertJob(WorkStatus.SUCCEEDED, false);
+  }
+
+  @Test
+  void finishedJobThatOnlyAFailoverPutsInDoubt_leavesTheAlertToTheFailover() {
+    shop.fail(ORDER);
+    shop.rotateEpoch();
+    assertJob(WorkStatus.FAILED, false);
+
+    shop.cancelAsOperator(shop.byId(ORDER)); // stores the loss
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+    assertJob(WorkStatus.FAILED, false);
+  }
+
+  private void assertJob(WorkStatus status, boolean needsAttention) {
+    int expected = needsAttention ? 1 : 0;
+    assertThat(shop.view(ORDER).status()).isEqualTo(status);
+    assertThat(shop.view(ORDER).needsAttention()).isEqualTo(needsAttention);
+    assertThat(shop.list(WorkFilter.all().status(status))).hasSize(1);
+    assertThat(shop.list(WorkFilter.all().needingAttention())).hasSize(expected);
+    assertThat(shop.counts()).filteredOn(WorkCount::needsAttention).hasSize(expected);
+    assertThat(statistics().needingAttention()).hasSize(expected);
+  }
+
+  private WorkStatistics statistics() {
+    return shop.store.operator().statistics(WorkStatistics.Period.HOUR);
+  }
+
+  private List<String> findings() {
+    return shop.store.workStore().diagnose(Duration.ofHours(1)).stream()
+        .map(finding -> finding.message())
+        .toList();
+  }
+}

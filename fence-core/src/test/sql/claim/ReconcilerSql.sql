@@ -1,0 +1,22 @@
+-- ReconcilerSql.DECLARE
+select durable.declare_reconcilers(cast(
+  :registered
+  as text[]
+), cast(
+  :with_reconciler
+  as text[]
+), cast(
+  :delays
+  as text[]
+))
+where (exists (select 1 as one
+from durable.store
+where (
+  durable.store.singleton
+  and durable.store.store_id = cast(:store_id as uuid)
+  and durable.store.active_epoch = cast(:epoch as uuid)
+  and durable.store.schema_version >= 1
+  and durable.store.min_writer_version <= 1
+  and durable.store.min_reader_version <= durable.store.min_writer_version
+  and durable.store.min_writer_version <= durable.store.schema_version
+)));
