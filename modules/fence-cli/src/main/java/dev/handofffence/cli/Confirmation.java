@@ -36,25 +36,36 @@ final class Confirmation {
    *
    * <p>By default, this method performs a dry run and asks the user to confirm the result. It then
    * changes only the jobs that the dry run found. There is no prompt with {@code --yes}, or if the
-   * filter identifies its jobs by key or ID.
+   * command needs no confirmation for its jobs.
    */
   int execute(
-      StoreCommand command,
+      FilteredCommand command,
       WorkOperator operator,
       WorkFilter filter,
       BiFunction<WorkOperator, WorkFilter, CommandResult> change) {
-    if (isDryRun) {
-      return Output.printResult(command, change.apply(operator.dryRun(), filter), true);
-    } else if (skipsPrompt || filter.namesJobs()) {
-      return Output.printResult(command, change.apply(operator, filter), false);
+    WorkOperator previewing =
+        operator.dryRun().onProgress(progress -> command.reportProgress(progress, "would change"));
+    WorkOperator changing =
+        operator.onProgress(progress -> command.reportProgress(progress, "changed"));
+    if (isDryRun || skipsPrompt || !command.needsConfirmation(operator, filter)) {
+      CommandResult result = change.apply(isDryRun ? previewing : changing, filter);
+      warn(command, result);
+      return Output.printResult(command, result, isDryRun);
     }
-    CommandResult dryRun = change.apply(operator.dryRun(), filter);
+    CommandResult dryRun = change.apply(previewing, filter);
     Output.printCounts(command.err(), dryRun);
+    warn(command, dryRun);
     if (dryRun.changed() > 0 && !confirm(command, "Change %s?".formatted(jobs(dryRun.changed())))) {
       return ExitCode.USAGE;
     }
-    CommandResult result = change.apply(operator, WorkFilter.exactly(dryRun.preview().jobs()));
+    CommandResult result = change.apply(changing, WorkFilter.exactly(dryRun.preview().jobs()));
     return Output.printResult(command, result.plus(CommandResult.of(0, dryRun.refused())), false);
+  }
+
+  private static void warn(FilteredCommand command, CommandResult result) {
+    if (result.changed() > 0) {
+      command.warning().ifPresent(warning -> command.err().println("Warning: " + warning.text()));
+    }
   }
 
   /** Prompts on the terminal. Returns an empty string if the process has no terminal. */

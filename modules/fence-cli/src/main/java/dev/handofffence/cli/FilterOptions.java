@@ -56,9 +56,14 @@ final class FilterOptions {
       paramLabel = "STATE",
       description = {
         "Filters by state: ${COMPLETION-CANDIDATES}.",
-        "Suspended jobs have the state NEEDS_ATTENTION."
+        "Suspended jobs have the state CHECKING or NEEDS_ATTENTION."
       })
   private @Nullable WorkStatus state;
+
+  @Option(
+      names = "--needs-attention",
+      description = "Selects the jobs that need a person, in any state.")
+  private boolean needsAttention;
 
   @Option(
       names = "--effect",
@@ -92,6 +97,7 @@ final class FilterOptions {
         || reference != null
         || scope != null
         || state != null
+        || needsAttention
         || effect != null
         || contract != null
         || code != null
@@ -116,6 +122,7 @@ final class FilterOptions {
     WorkFilter filter = WorkFilter.all();
     filter = scope == null ? filter : filter.scope(scope);
     filter = state == null ? filter : filter.status(state);
+    filter = needsAttention ? filter.needingAttention() : filter;
     filter = effect == null ? filter : filter.effect(effect);
     filter = keyPrefix == null ? filter : filter.keyPrefix(keyPrefix);
     filter = contract == null ? filter : filter.contract(contract);

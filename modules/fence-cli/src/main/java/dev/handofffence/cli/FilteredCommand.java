@@ -4,9 +4,11 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.CommandWarning;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import java.time.Duration;
+import java.util.Optional;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -32,6 +34,15 @@ abstract class FilteredCommand extends StoreCommand {
    */
   abstract CommandResult execute(WorkOperator operator, WorkFilter filter, AuditInfo audit);
 
+  /** Returns what the command risks, if it can affect a payment. */
+  Optional<CommandWarning> warning() {
+    return Optional.empty();
+  }
+
+  boolean needsConfirmation(WorkOperator operator, WorkFilter filter) {
+    return !filter.namesJobs();
+  }
+
   /** Prints what the number of changed jobs does not tell, after the command has succeeded. */
   void printNotes(WorkOperator operator, WorkFilter filter) {}
 
@@ -41,7 +52,7 @@ abstract class FilteredCommand extends StoreCommand {
       err().println("No jobs selected. Pass a key, a filter such as --state, or --all.");
       return ExitCode.USAGE;
     }
-    WorkOperator operator = operator().onProgress(this::reportProgress);
+    WorkOperator operator = operator();
     WorkFilter filter = filters.filter(operator);
     try {
       AuditInfo info = audit.toAuditInfo();
@@ -62,10 +73,10 @@ abstract class FilteredCommand extends StoreCommand {
     }
   }
 
-  private void reportProgress(CommandResult progress) {
+  final void reportProgress(CommandResult progress, String verb) {
     if (System.nanoTime() - lastProgressNanos > PROGRESS_INTERVAL_NANOS) {
       lastProgressNanos = System.nanoTime();
-      err().println(Confirmation.jobs(progress.changed()) + " changed so far");
+      err().println(Confirmation.jobs(progress.changed()) + " " + verb + " so far");
     }
   }
 }

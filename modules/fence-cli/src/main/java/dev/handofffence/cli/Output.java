@@ -1,13 +1,13 @@
 package dev.handofffence.cli;
 
 import dev.handofffence.Effect;
-import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkHistoryEntry;
+import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkView;
 import java.io.PrintWriter;
 import java.util.List;
@@ -96,7 +96,7 @@ final class Output {
           work.code(),
           work.attempt(),
           work.changedAt(),
-          work.dueAt(),
+          work.dueAt().or(work::nextLookupAt),
           work.workId(),
           descriptions.get(work.workId()));
     }
@@ -114,12 +114,17 @@ final class Output {
     } else if (work.isPurged()) {
       return "none; the payload and history were purged";
     }
-    return switch (work.state()) {
-      case READY, LEASED, PENDING -> null;
-      case SUCCEEDED, FAILED, CANCELED -> nextStepWhenFinished(work);
-      case SUSPENDED ->
-          work.suspendReason().map(reason -> nextStep(reason, work)).orElse(retry(work));
-    };
+    if (work.state().isTerminal()) {
+      return nextStepWhenFinished(work);
+    } else if (work.status() == WorkStatus.NEEDS_ATTENTION) {
+      return nextStep(work.suspendReason().orElseThrow(), work);
+    } else if (work.needsAttention()) {
+      return "the job is making no progress; fix the cause that its history shows, or run: "
+          + command("cancel", work, "");
+    }
+    return work.nextLookupAt()
+        .map(time -> "no decision is needed; the next lookup is at " + Times.text(time))
+        .orElse(null);
   }
 
   private static @Nullable String nextStepWhenFinished(WorkView work) {
@@ -147,9 +152,7 @@ final class Output {
         if (work.effect() == Effect.NO) {
           yield "the effect did not happen; cancel the job or run: " + retry(work);
         }
-        yield work.providerSafety() == ProviderSafety.MANUAL_RESOLUTION
-            ? resolve(work)
-            : "wait for the reconciler, if there is one; otherwise " + resolve(work);
+        yield resolve(work);
       }
       case NOT_FOUND ->
           "ask the provider whether it can still process the request; " + resolve(work);
@@ -165,7 +168,7 @@ final class Output {
   private static String resolve(WorkView work) {
     String result = work.resultFormat().equals("none") ? "" : " --result RESULT";
     return "check the provider, then resolve with --applied, --not-applied or --rejected: "
-        + command("resolve", work, " --applied" + result);
+        + command("resolve", work, " --applied --reference REFERENCE" + result);
   }
 
   private static String retry(WorkView work) {

@@ -6,7 +6,6 @@ import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkStatistics;
 import dev.handofffence.operator.WorkStatistics.Bucket;
 import dev.handofffence.operator.WorkStatistics.Period;
-import dev.handofffence.operator.WorkStatus;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -84,7 +83,7 @@ final class StatsCommand extends StoreCommand {
                             direction.name().toLowerCase(Locale.ROOT),
                             statistics.backlog() - statistics.earlierBacklog().orElseThrow()))
             .orElse("no sample in the last 5 minutes");
-    out().printf("Backlog: %,d queued or retrying, %s%n", statistics.backlog(), trend);
+    out().printf("Backlog: %,d queued, retrying or checking, %s%n", statistics.backlog(), trend);
   }
 
   private void printSection(String title, Rows rows) {
@@ -112,7 +111,7 @@ final class StatsCommand extends StoreCommand {
   }
 
   private Rows jobs(WorkOperator operator) {
-    Rows rows = Rows.of("contract", "state", "effect", "code", "count", "oldest");
+    Rows rows = Rows.of("contract", "state", "effect", "code", "count", "oldest", "attention");
     for (WorkCount count : operator.counts()) {
       if (isSelected(count.contract())) {
         rows.add(
@@ -121,7 +120,8 @@ final class StatsCommand extends StoreCommand {
             count.effect(),
             count.code(),
             count.count(),
-            count.status() == WorkStatus.RETRYING ? count.failingFor() : count.age());
+            count.failingFor().isZero() ? count.age() : count.failingFor(),
+            count.needsAttention());
       }
     }
     return rows;

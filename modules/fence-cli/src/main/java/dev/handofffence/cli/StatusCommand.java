@@ -28,6 +28,7 @@ final class StatusCommand extends StoreCommand {
             "queued",
             "running",
             "retrying",
+            "checking",
             "pending",
             "needsAttention",
             "failed")
@@ -45,8 +46,9 @@ final class StatusCommand extends StoreCommand {
             count(counts, WorkStatus.QUEUED),
             count(counts, WorkStatus.RUNNING),
             count(counts, WorkStatus.RETRYING),
+            count(counts, WorkStatus.CHECKING),
             count(counts, WorkStatus.PENDING),
-            count(counts, WorkStatus.NEEDS_ATTENTION),
+            counts.stream().filter(WorkCount::needsAttention).mapToLong(WorkCount::count).sum(),
             count(counts, WorkStatus.FAILED))
         .printOne(out(), asJson);
     return ExitCode.OK;

@@ -3,6 +3,7 @@ package dev.handofffence.cli;
 import dev.handofffence.Evidence;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.CommandWarning;
 import dev.handofffence.operator.Explanation;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.PermitState;
@@ -133,8 +134,10 @@ final class WorkCommands {
               "labels",
               "effect",
               "state",
+              "needsAttention",
               "why",
               "until",
+              "nextLookup",
               "worker",
               "runningSince",
               "destination",
@@ -165,8 +168,10 @@ final class WorkCommands {
           labels(content.map(WorkContent::labels).orElse(Map.of())),
           work.effect(),
           work.status(),
+          work.needsAttention(),
           explanation.text(),
           explanation.until(),
+          work.nextLookupAt(),
           running.flatMap(PermitView::worker).or(work::awaitedWorker),
           running.map(PermitView::grantedAt),
           destinations(details),
@@ -301,6 +306,11 @@ final class WorkCommands {
     }
 
     @Override
+    Optional<CommandWarning> warning() {
+      return Optional.of(CommandWarning.RETRY);
+    }
+
+    @Override
     void printNotes(WorkOperator operator, WorkFilter filter) {
       if (filter.namesJobs()) { // the preview of a bulk command shows each status
         for (WorkView job : operator.list(blocked(filter), MAX_ROWS)) {
@@ -343,6 +353,11 @@ final class WorkCommands {
       return operator.reschedule(
           includesScheduled ? filter.includingScheduled() : filter, runAt, audit);
     }
+
+    @Override
+    Optional<CommandWarning> warning() {
+      return Optional.of(CommandWarning.RESCHEDULE);
+    }
   }
 
   @Command(
@@ -354,6 +369,11 @@ final class WorkCommands {
     @Override
     CommandResult execute(WorkOperator operator, WorkFilter filter, AuditInfo audit) {
       return operator.cancel(filter, audit);
+    }
+
+    @Override
+    Optional<CommandWarning> warning() {
+      return Optional.of(CommandWarning.CANCEL);
     }
   }
 
@@ -413,6 +433,23 @@ final class WorkCommands {
             "A filter cannot show that effects happened. Name one job, or use fence reconcile with the provider's settlement report.");
       }
       return operator.resolve(filter, finding(), audit);
+    }
+
+    @Override
+    Optional<CommandWarning> warning() {
+      if (outcome.rejectionCode != null) {
+        return Optional.of(CommandWarning.REJECTED);
+      }
+      return Optional.of(outcome.isApplied ? CommandWarning.APPLIED : CommandWarning.NOT_APPLIED);
+    }
+
+    /** A wrong "not applied" would repeat the effect of a job that needs no decision. */
+    @Override
+    boolean needsConfirmation(WorkOperator operator, WorkFilter filter) {
+      return super.needsConfirmation(operator, filter)
+          || (outcome.isNotApplied
+              && operator.list(filter, 1).stream()
+                  .anyMatch(job -> job.isAmbiguous() && !job.needsAttention()));
     }
 
     final Evidence<String> finding() {

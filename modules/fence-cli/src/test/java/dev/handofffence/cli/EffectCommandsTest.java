@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
+import dev.handofffence.LookupDelay;
 import dev.handofffence.OutcomeStatus;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.Work;
@@ -15,8 +16,13 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
 import dev.handofffence.worker.Worker;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
@@ -51,16 +57,105 @@ class EffectCommandsTest {
   }
 
   @Test
-  void retryOfABlockedJob_saysThatItStillWaits() {
+  void retryOfABlockedJob_onlyRemovesItsStartTime() {
     queue.enqueueAndCommit(CHARGE.request("first", "").orderingKey("account-1"));
-    queue.enqueueAndCommit(CHARGE.request("second", "").orderingKey("account-1"));
+    queue.enqueueAndCommit(
+        CHARGE.request("second", "").orderingKey("account-1").delay(Duration.ofDays(1)));
+    assertThat(change("retry second").err()).contains("second still waits for an earlier job");
 
-    for (String selection : List.of("second", job("second").providerKey().toString())) {
-      Shell.Result result = change("retry " + selection);
-      assertThat(result.out()).startsWith("1 changed");
-      assertThat(result.err()).contains("second still waits for an earlier job");
+    for (String selection :
+        List.of("second", job("second").providerKey().toString(), "--state blocked --yes")) {
+      assertThat(change("retry " + selection).out()).startsWith("0 changed").contains("DUR139");
     }
-    assertThat(change("retry first").err()).isEmpty();
+    assertThat(change("retry first").err()).doesNotContain("still waits");
+  }
+
+  @Test
+  void checkingJob_needsNoDecision() {
+    var ship =
+        WorkContract.of("ship", String.class, String.class, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    queue.enqueueAndCommit(ship.request("parcel", ""));
+    Worker.builder(queue)
+        .register(
+            new Charge(ship, WorkExit.ambiguous("http_503"))
+                .definition()
+                .reconcile(
+                    LookupDelay.atMost(Duration.ofMinutes(5)),
+                    (work, cancellation) -> Evidence.notFound()))
+        .runOnce(1, Duration.ofMinutes(5));
+
+    assertThat(shell.fence("work", "show", "parcel").out())
+        .contains("Checking with the provider", "no decision is needed; the next lookup is at")
+        .doesNotContain("fence work resolve");
+    assertThat(shell.fence("stats").out()).contains("Backlog: 1 ");
+    assertThat(shell.fence("work", "list", "--needs-attention").out()).doesNotContain("parcel");
+    assertThat(change("retry parcel").out()).contains("wait for its lookup");
+    assertThat(change("resolve --all --not-applied --yes").out())
+        .startsWith("0 changed")
+        .contains("DUR138");
+    assertThat(change("resolve parcel --not-applied").err())
+        .contains("paid twice", "Not confirmed");
+  }
+
+  @Test
+  void jobThatNeedsADecision_comesWithACompleteCommand() {
+    createAmbiguousJob();
+
+    assertThat(shell.fence("work", "show", "unanswered").out())
+        .contains("--applied --reference REFERENCE");
+  }
+
+  @Test
+  void dryRun_warnsAsTheConsoleDoes() {
+    createAmbiguousJob();
+
+    assertThat(change("resolve --all --not-applied --dry-run").err())
+        .contains("charged or paid twice");
+    assertThat(change("resolve --all --rejected declined --dry-run").err())
+        .contains("a paid order as unpaid");
+    assertThat(change("cancel --all --dry-run").err()).contains("may never be charged");
+  }
+
+  @Test
+  @Tag("slow")
+  void slowDryRun_doesNotReportChanges() throws SQLException {
+    createAmbiguousJob();
+    StringWriter err = new StringWriter();
+    try (Connection holder = shell.connect();
+        var statement = holder.createStatement()) {
+      statement.execute("BEGIN; LOCK TABLE durable.dispatch");
+      var command =
+          CompletableFuture.supplyAsync(
+              () ->
+                  Fence.run(
+                      shell.environment(),
+                      prompt -> "",
+                      new PrintWriter(new StringWriter()),
+                      new PrintWriter(err, true),
+                      "work cancel --all --dry-run --reason test".split(" ")));
+      // Progress is reported once the command has taken a second.
+      statement.execute(
+          """
+          SET LOCAL statement_timeout = '5min';
+          DO $$ BEGIN
+            WHILE NOT EXISTS (SELECT FROM pg_locks WHERE NOT granted AND pg_backend_pid() = ANY (pg_blocking_pids(pid))) LOOP
+              PERFORM pg_sleep(0.02);
+            END LOOP;
+          END $$;
+          SELECT pg_sleep(1.1); COMMIT
+          """);
+      assertThat(command.join()).isZero();
+    }
+    assertThat(err.toString())
+        .contains("1 job would change so far")
+        .doesNotContain("changed so far");
+  }
+
+  private void createAmbiguousJob() {
+    queue.enqueueAndCommit(CHARGE.request("unanswered", ""));
+    Worker.builder(queue)
+        .register(new Charge(CHARGE, WorkExit.ambiguous("timeout")).definition())
+        .runOnce(1, Duration.ofMinutes(5));
   }
 
   @Test

@@ -5,6 +5,7 @@ import dev.handofffence.Evidence;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.CommandWarning;
 import dev.handofffence.operator.Consequence;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
@@ -20,19 +21,22 @@ import java.util.Optional;
 
 /** The actions that an operator can apply to jobs, in display order. */
 enum Action {
-  RETRY("Retry now", "Retry jobs"),
-  RESCHEDULE("Reschedule", "Reschedule jobs"),
-  APPLIED("The effect happened", "The effects happened"),
-  NOT_APPLIED("The effect did not happen", "The effects did not happen"),
-  REJECTED("The provider rejected it", "The provider rejected them"),
-  CANCEL("Cancel job", "Cancel jobs");
+  RETRY("Retry now", "Retry jobs", CommandWarning.RETRY),
+  RESCHEDULE("Reschedule", "Reschedule jobs", CommandWarning.RESCHEDULE),
+  APPLIED("The effect happened", "The effects happened", CommandWarning.APPLIED),
+  NOT_APPLIED(
+      "The effect did not happen", "The effects did not happen", CommandWarning.NOT_APPLIED),
+  REJECTED("The provider rejected it", "The provider rejected them", CommandWarning.REJECTED),
+  CANCEL("Cancel job", "Cancel jobs", CommandWarning.CANCEL);
 
   private final String label;
   private final String bulkLabel;
+  private final CommandWarning warning;
 
-  Action(String label, String bulkLabel) {
+  Action(String label, String bulkLabel, CommandWarning warning) {
     this.label = label;
     this.bulkLabel = bulkLabel;
+    this.warning = warning;
   }
 
   /** Returns the action with this {@link #value}, or throws DUR100. */
@@ -77,26 +81,10 @@ enum Action {
 
   /** Returns the warning that the user must accept. Each action on jobs can affect a payment. */
   String warning() {
-    return switch (this) {
-      case RETRY ->
-          "Requests can go to the provider at once. They can charge or pay a customer, and cannot be taken back.";
-      case RESCHEDULE ->
-          "Requests go to the provider at the new time. A customer can be charged or paid earlier or later than agreed.";
-      case APPLIED ->
-          "The provider has not confirmed this, and will not be asked. Your application's completion callbacks"
-              + " run as for a real success, so they can mark an unpaid order as paid and send its receipt.";
-      case NOT_APPLIED ->
-          "The provider has not confirmed this, and will not be asked. If an earlier request did arrive,"
-              + " or still can, a customer can be charged or paid twice.";
-      case REJECTED ->
-          "The provider will not be asked. Your application's completion callbacks run as for a real rejection,"
-              + " so they can mark a paid order as unpaid.";
-      case CANCEL ->
-          "No further request is sent, so a customer may never be charged or paid. A request that was already sent is not taken back.";
-    };
+    return warning.text();
   }
 
-  /** Returns why the action would change nothing for a job, although the store would accept it. */
+  /** Returns why the action would change nothing for a job. */
   Optional<String> pointlessFor(WorkView work) {
     if (this != RETRY || work.state() != WorkState.READY) {
       return Optional.empty();

@@ -140,7 +140,7 @@ final class DefaultFenceConsole implements FenceConsole {
 
   private ConsoleResponse post(ConsoleRequest request) {
     if (isFromAnotherSite(request)) {
-      return ErrorPage.of(request, 403, "Cross-site form submissions are not allowed.");
+      return ErrorPage.of(request, 403, crossSiteMessage(request));
     } else if (!request.user().has(Permission.OPERATE)) {
       return ErrorPage.of(request, 403, "You have read-only access.");
     }
@@ -188,6 +188,16 @@ final class DefaultFenceConsole implements FenceConsole {
     Optional<String> origin = request.header("origin");
     return origin.isPresent()
         && !origin.get().replaceFirst("^https?://", "").equals(request.header("host").orElse(""));
+  }
+
+  /** Browsers omit Sec-Fetch-Site over plain HTTP, so the cause may then be a proxy. */
+  private static String crossSiteMessage(ConsoleRequest request) {
+    if (request.header("sec-fetch-site").isPresent()) {
+      return "Cross-site form submissions are not allowed.";
+    }
+    return ("The Origin header (%s) does not match the Host header (%s), so the form may come from another site."
+            + " If the console is behind a proxy, let the proxy pass on the browser's Host header, including the port.")
+        .formatted(request.header("origin").orElse(""), request.header("host").orElse("missing"));
   }
 
   private static ConsoleResponse asset(String type, String name) {

@@ -1,7 +1,6 @@
 package dev.handofffence.console;
 
 import dev.handofffence.WorkState;
-import dev.handofffence.operator.Explanation;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.WorkContent;
 import dev.handofffence.operator.WorkDetails;
@@ -33,19 +32,22 @@ record EffectSection(
         """
     <section class="effect {}"><h2>Did the effect happen? <strong>{}</strong></h2>
     <p>{} {}</p>
-    <dl><dt>State</dt><dd class="situation">{} {} {}</dd>{}{}{}</dl></section>
+    <dl><dt>State</dt><dd class="situation">{} {} {}</dd>{}{}{}{}</dl></section>
     """,
         Labels.lower(work.effect()),
         Labels.capitalized(work.effect()),
         describeEffect(),
-        work.suspendReason().map(reason -> Labels.nextStep(reason, work.effect())),
+        Labels.nextStep(work),
         Labels.status(work.status()),
         details
             .runningAttempt()
             .filter(attempt -> work.status() == WorkStatus.RUNNING)
             .map(Labels::running)
-            .orElseGet(() -> Labels.explanation(Explanation.of(work, flowWait))),
+            .orElseGet(() -> Labels.situation(work, flowWait)),
         Labels.outcomeCode(work),
+        work.nextLookupAt()
+            .filter(time -> work.status() != WorkStatus.CHECKING)
+            .map(time -> Layout.detail("Next lookup", Labels.timestamp(time))),
         Layout.detail("Provider key", Labels.code(work.providerKey())),
         details.reference().map(reference -> Layout.detail("Reference", Labels.code(reference))),
         result());

@@ -6,6 +6,7 @@ import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.Consequence;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkRevision;
+import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkView;
 import java.util.List;
 import java.util.Map;
@@ -26,10 +27,11 @@ record JobsPreview(PageContext context, CommandResult dryRun) {
             .flatMap(filter -> context.operator().list(filter, 1).stream())
             .toList();
     return Html.of(
-        "<h2>{}</h2>{}{}{}{}{}",
+        "<h2>{}</h2>{}{}{}{}{}{}",
         Labels.count(dryRun.changed(), "job would change", "jobs would change"),
         dryRun.preview().consequences().entrySet().stream().map(JobsPreview::consequence).toList(),
         safeRetries(shown),
+        plannedLookups(shown),
         all.size() > MAX_ROWS ? groups() : Html.EMPTY,
         table(shown),
         BulkActionPage.refused(dryRun));
@@ -49,6 +51,14 @@ record JobsPreview(PageContext context, CommandResult dryRun) {
                 .anyMatch(job -> job.state() == WorkState.READY && job.effect() == Effect.UNKNOWN)
         ? Html.of(
             "<p><strong>Jobs that are retrying do not need this action.</strong> Without it, they retry safely and get the provider's answer.</p>\n")
+        : Html.EMPTY;
+  }
+
+  private static Html plannedLookups(List<WorkView> jobs) {
+    return jobs.stream()
+            .anyMatch(job -> job.status() == WorkStatus.CHECKING && !job.needsAttention())
+        ? Html.of(
+            "<p><strong>Jobs that are checking with the provider recover by themselves.</strong></p>\n")
         : Html.EMPTY;
   }
 

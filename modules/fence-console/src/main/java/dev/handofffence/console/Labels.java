@@ -5,6 +5,7 @@ import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.operator.ErrorSource;
 import dev.handofffence.operator.Explanation;
+import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkConflict;
@@ -56,6 +57,16 @@ final class Labels {
         "{}{}",
         explanation.text(),
         explanation.until().map(time -> Html.of(" until {}", timestamp(time))));
+  }
+
+  /** Explains a job's status, with the time of its next step. */
+  static Html situation(WorkView work, Optional<FlowWait> wait) {
+    return Html.of(
+        "{}{}",
+        explanation(Explanation.of(work, wait)),
+        work.nextLookupAt()
+            .filter(time -> work.status() == WorkStatus.CHECKING)
+            .map(time -> Html.of("; next at {}", timestamp(time))));
   }
 
   static Html running(PermitView attempt) {
@@ -162,8 +173,19 @@ final class Labels {
         .orElseGet(() -> code(code));
   }
 
-  /** Tells the operator what to do with a suspended job. */
-  static String nextStep(SuspendReason reason, Effect effect) {
+  /** Tells the operator whether an unfinished job needs anything, and what. */
+  static String nextStep(WorkView work) {
+    if (work.state().isTerminal()) {
+      return "";
+    } else if (!work.needsAttention()) {
+      return work.effect() == Effect.UNKNOWN ? "No decision is needed." : "";
+    }
+    return work.status() == WorkStatus.NEEDS_ATTENTION
+        ? nextStep(work.suspendReason().orElseThrow(), work.effect())
+        : "The job is making no progress. Find the cause in its attempts and fix it, or cancel the job.";
+  }
+
+  private static String nextStep(SuspendReason reason, Effect effect) {
     boolean isAmbiguous = effect == Effect.UNKNOWN;
     return switch (reason) {
       case AMBIGUOUS_OUTCOME, RECONCILIATION_REQUIRED, AWAITING_OUTCOME ->

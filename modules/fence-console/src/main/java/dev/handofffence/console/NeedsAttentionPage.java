@@ -11,6 +11,7 @@ import dev.handofffence.operator.WorkStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -28,6 +29,10 @@ final class NeedsAttentionPage {
 
   private static final int MAX_CONFLICTS = 25;
   private static final String FAILED_TITLE = "Failed";
+  private static final String CHECKING_TITLE = "Checking with the provider";
+  private static final String FAILOVER_TITLE = "Unknown since a failover";
+  private static final Set<String> NOT_URGENT =
+      Set.of(FAILED_TITLE, CHECKING_TITLE, FAILOVER_TITLE);
 
   private final List<Html> sections = new ArrayList<>();
 
@@ -45,25 +50,36 @@ final class NeedsAttentionPage {
     addJobs(
         "Finished with an unknown effect",
         "Check with the provider, then record the outcome.",
-        counts.stream().filter(NeedsAttentionPage::isFinishedButUnknown));
+        needingAttention(counts).filter(count -> count.state().isTerminal()));
+    addJobs(
+        "Waiting for a decision",
+        "These jobs are not expected to continue without an operator.",
+        needingAttention(counts).filter(count -> count.status() == WorkStatus.NEEDS_ATTENTION));
+    addJobs(
+        "Making no progress",
+        "These jobs have been repeating for over a day, or no worker has recovered their expired lease.",
+        needingAttention(counts)
+            .filter(
+                count ->
+                    !count.state().isTerminal() && count.status() != WorkStatus.NEEDS_ATTENTION));
+    addPausesAndHolds();
     addJobs(
         "Retrying",
         "Attempts keep failing. Many jobs with one code usually indicate an outage.",
-        counts.stream().filter(count -> count.status() == WorkStatus.RETRYING));
-    addPausesAndHolds();
-    addFailingCalls();
+        automatic(counts, WorkStatus.RETRYING));
     addJobs(
-        "Waiting for a decision",
-        "These jobs cannot continue without an operator or a reconciler.",
-        counts.stream().filter(count -> count.status() == WorkStatus.NEEDS_ATTENTION));
+        CHECKING_TITLE,
+        "A request got no clear answer, so the reconciler is looking it up. No decision is needed.",
+        automatic(counts, WorkStatus.CHECKING));
+    addFailingCalls();
     addJobs(
         "Long-running",
         "The oldest attempt started over five minutes ago.",
         late(counts, WorkStatus.RUNNING));
     addJobs(
         "Overdue",
-        "The oldest job has been due for over five minutes. Check pauses, limits and workers.",
-        late(counts, WorkStatus.QUEUED));
+        "The oldest job or lookup has been due for over five minutes. Check circuit breakers, pauses, limits and workers.",
+        Stream.concat(late(counts, WorkStatus.QUEUED), late(counts, WorkStatus.CHECKING)));
     addJobs(
         "Blocked",
         "The oldest job has waited over five minutes for an earlier job with its ordering key.",
@@ -72,6 +88,10 @@ final class NeedsAttentionPage {
     if (sections.isEmpty()) {
       sections.add(Layout.messageBox("good", "Nothing is stuck."));
     }
+    addJobs(
+        FAILOVER_TITLE,
+        "These jobs had finished without an effect, but a failover may have lost a later retry.",
+        counts.stream().filter(count -> isFinishedButUnknown(count) && !count.needsAttention()));
     addJobs(
         FAILED_TITLE,
         Html.of(
@@ -87,25 +107,34 @@ final class NeedsAttentionPage {
     return count.state().isTerminal() && count.effect() == Effect.UNKNOWN;
   }
 
+  private static Stream<WorkCount> needingAttention(List<WorkCount> counts) {
+    return counts.stream().filter(WorkCount::needsAttention);
+  }
+
+  private static Stream<WorkCount> automatic(List<WorkCount> counts, WorkStatus status) {
+    return counts.stream().filter(count -> count.status() == status && !count.needsAttention());
+  }
+
   private static Stream<WorkCount> late(List<WorkCount> counts, WorkStatus status) {
-    return counts.stream()
-        .filter(count -> count.status() == status && count.age().compareTo(LATE_AFTER) > 0);
+    return automatic(counts, status).filter(count -> count.age().compareTo(LATE_AFTER) > 0);
   }
 
   private void addJobs(String title, Object advice, Stream<WorkCount> matching) {
     List<WorkCount> counts = matching.toList();
-    boolean isRetrying = counts.stream().allMatch(count -> count.status() == WorkStatus.RETRYING);
+    boolean isFailing = counts.stream().noneMatch(count -> count.failingFor().isZero());
     addSection(
         title,
         counts.stream().mapToLong(WorkCount::count).sum(),
         advice,
         Layout.table(
             title,
-            List.of("Job type", "Reason", "Effect", "Jobs", isRetrying ? "Failing for" : "Oldest"),
-            counts.stream().map(this::row).toList()));
+            List.of("Job type", "Reason", "Effect", "Jobs", isFailing ? "Failing for" : "Oldest"),
+            counts.stream()
+                .map(count -> row(count, isFailing ? count.failingFor() : count.age()))
+                .toList()));
   }
 
-  private List<Object> row(WorkCount count) {
+  private List<Object> row(WorkCount count, Duration age) {
     return List.of(
         count.contract(),
         count.code().map(Labels::reason).orElse(Labels.status(count.status())),
@@ -114,9 +143,14 @@ final class NeedsAttentionPage {
             "/work?"
                 + SearchCriteria.of(count.contract(), count.status(), count.code().orElse(""))
                     .with(SearchCriteria.EFFECT, Labels.lower(count.effect()))
+                    .with(
+                        SearchCriteria.ATTENTION,
+                        count.needsAttention() && count.status() != WorkStatus.NEEDS_ATTENTION
+                            ? "yes"
+                            : "")
                     .query(),
             Labels.count(count.count(), "job", "jobs")),
-        Labels.duration(count.status() == WorkStatus.RETRYING ? count.failingFor() : count.age()));
+        Labels.duration(age));
   }
 
   private void addFailovers() {
@@ -203,7 +237,7 @@ final class NeedsAttentionPage {
     addSection(
         "Failing callbacks and reconcilers",
         counts.stream().mapToLong(FailingCall.Count::count).sum(),
-        "Your application has not processed the outcomes of these jobs.",
+        "Workers keep retrying these calls. The cause may be in your code or at the provider.",
         Layout.table("Failing calls", List.of("Job type", "Call", "Failing"), rows));
   }
 
@@ -234,7 +268,7 @@ final class NeedsAttentionPage {
                   "{} {}",
                   title,
                   Labels.badge(
-                      title.equals(FAILED_TITLE) ? "plain" : "urgent", Labels.count(count))),
+                      NOT_URGENT.contains(title) ? "plain" : "urgent", Labels.count(count))),
               Html.of("<p>{}</p>{}", advice, table)));
     }
   }

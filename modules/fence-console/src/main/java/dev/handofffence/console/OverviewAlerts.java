@@ -1,6 +1,7 @@
 package dev.handofffence.console;
 
 import dev.handofffence.operator.FailingCall;
+import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkStatistics;
 import dev.handofffence.operator.WorkStatus;
@@ -23,6 +24,7 @@ final class OverviewAlerts {
   static List<Html> of(PageContext context, WorkStatistics statistics) {
     OverviewAlerts collector = new OverviewAlerts(context);
     collector.addStoreProblems(statistics);
+    collector.addOpenCircuits();
     collector.addOutages(statistics);
     collector.addFailingCallsAndPauses(statistics);
     return collector.alerts;
@@ -55,25 +57,52 @@ final class OverviewAlerts {
     return !worker.isLost() && worker.stoppedAt().isEmpty() && worker.drainRequestedAt().isEmpty();
   }
 
+  private void addOpenCircuits() {
+    context.operator().flow().providers().stream()
+        .filter(
+            provider ->
+                provider
+                    .waiting()
+                    .filter(wait -> wait.reason() == FlowWait.Reason.CIRCUIT_OPEN)
+                    .isPresent())
+        .map(provider -> provider.target().provider().orElseThrow())
+        .distinct()
+        .limit(MAX_OUTAGES)
+        .forEach(
+            name ->
+                add(
+                    "bad",
+                    Html.of(
+                        "The provider <b>{}</b> is failing. Its circuit breaker holds jobs back until a probe succeeds.",
+                        name),
+                    "/providers",
+                    "Show providers"));
+  }
+
   /**
-   * Adds alerts for groups of jobs that are retrying with the same code, which suggests a provider
-   * outage.
+   * Adds alerts for groups of jobs that are retrying or checking with the same code, which suggests
+   * a provider outage.
    */
   private void addOutages(WorkStatistics statistics) {
     statistics.unfinished().stream()
-        .filter(count -> count.status() == WorkStatus.RETRYING && count.code().isPresent())
+        .filter(
+            count -> count.status() == WorkStatus.RETRYING || count.status() == WorkStatus.CHECKING)
+        .filter(count -> count.code().isPresent() && !count.failingFor().isZero())
         .limit(MAX_OUTAGES)
         .forEach(
             count ->
                 add(
                     "bad",
                     Html.of(
-                        "<b>{}</b>: {} retrying after <b>{}</b>, failing for {}.",
+                        "<b>{}</b>: {} {} after <b>{}</b>, failing for {}.",
                         count.contract(),
                         Labels.count(count.count(), "job is", "jobs are"),
+                        count.status() == WorkStatus.CHECKING
+                            ? "checking with the provider"
+                            : "retrying",
                         count.code(),
                         Labels.duration(count.failingFor())),
-                    OverviewPage.jobs(count.contract(), WorkStatus.RETRYING)
+                    OverviewPage.jobs(count.contract(), count.status())
                         + OverviewPage.parameter("code", count.code().orElseThrow()),
                     "Show jobs"));
   }

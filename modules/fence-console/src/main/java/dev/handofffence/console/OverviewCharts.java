@@ -19,7 +19,7 @@ record OverviewCharts(WorkStatistics statistics) {
   private static final Series DECLINED =
       Series.of("Ended without effect", "bar-plain", Bucket::declined);
   private static final Series BACKLOG =
-      new Series("Queued or retrying", "bar-run", Bucket::backlog);
+      new Series("Queued, retrying or checking", "bar-run", Bucket::backlog);
 
   Html render() {
     List<Bucket> buckets = statistics.buckets();

@@ -1,6 +1,7 @@
 package dev.handofffence.console;
 
 import dev.handofffence.operator.ErrorGroup;
+import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkStatistics;
 import dev.handofffence.operator.WorkStatistics.Period;
 import dev.handofffence.operator.WorkStatus;
@@ -28,8 +29,8 @@ final class OverviewPage {
           WorkStatus.QUEUED,
           WorkStatus.RUNNING,
           WorkStatus.RETRYING,
-          WorkStatus.PENDING,
-          WorkStatus.NEEDS_ATTENTION);
+          WorkStatus.CHECKING,
+          WorkStatus.PENDING);
 
   private final PageContext context;
   private final String contract;
@@ -57,10 +58,13 @@ final class OverviewPage {
             "/",
             "Overview",
             Html.of(
-                "<div class=\"overview\">{}{}<ul class=\"tiles\">{}</ul>{}{}{}</div>",
+                "<div class=\"overview\">{}{}<ul class=\"tiles\">{}{}</ul>{}{}{}</div>",
                 controls(statistics),
                 OverviewAlerts.of(context, statistics),
-                STATUSES.stream().map(status -> tile(status, statistics.count(status))).toList(),
+                STATUSES.stream()
+                    .map(status -> tile(status, statistics.count(status), jobs(contract, status)))
+                    .toList(),
+                attentionTile(statistics.needingAttention()),
                 charts.render(),
                 causes(statistics),
                 charts.table()));
@@ -121,11 +125,22 @@ final class OverviewPage {
         label);
   }
 
-  private Html tile(WorkStatus status, long count) {
+  /** Links to the search by status if that finds all the jobs, because it is faster. */
+  private Html attentionTile(List<WorkCount> counts) {
+    WorkStatus status = WorkStatus.NEEDS_ATTENTION;
+    return tile(
+        status,
+        counts.stream().mapToLong(WorkCount::count).sum(),
+        counts.stream().allMatch(count -> count.status() == status)
+            ? jobs(contract, status)
+            : "/work?attention=yes" + parameter("contract", contract));
+  }
+
+  private Html tile(WorkStatus status, long count, String path) {
     return Html.of(
         "<li><a class=\"{}\" href=\"{}\"><b>{}</b> {}</a></li>\n",
         count > 0 && status == WorkStatus.NEEDS_ATTENTION ? "caution" : "",
-        context.path(jobs(contract, status)),
+        context.path(path),
         Labels.count(count),
         Labels.capitalized(status));
   }

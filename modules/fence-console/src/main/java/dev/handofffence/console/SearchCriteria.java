@@ -35,6 +35,7 @@ record SearchCriteria(Map<String, String> fields) {
 
   static final String SCOPE = "scope";
   static final String STATE = "state";
+  static final String ATTENTION = "attention";
   static final String EFFECT = "effect";
   static final String CONTRACT = "contract";
   static final String CODE = "code";
@@ -55,6 +56,8 @@ record SearchCriteria(Map<String, String> fields) {
           "Scope",
           STATE,
           "State",
+          ATTENTION,
+          "Needs attention",
           EFFECT,
           "Effect",
           CONTRACT,
@@ -65,7 +68,7 @@ record SearchCriteria(Map<String, String> fields) {
           "Changed");
 
   private static final List<String> NAMES =
-      List.of(KEY, LABEL, REFERENCE, SCOPE, STATE, EFFECT, CONTRACT, CODE, SINCE);
+      List.of(KEY, LABEL, REFERENCE, SCOPE, STATE, ATTENTION, EFFECT, CONTRACT, CODE, SINCE);
 
   private static final Pattern NAMED_LABEL = Pattern.compile("([\\w.:-]+)=(.+)");
 
@@ -151,6 +154,7 @@ record SearchCriteria(Map<String, String> fields) {
             case REFERENCE -> filter.reference(value);
             case SCOPE -> filter.scope(value);
             case STATE -> filter.status(parse(STATE, WorkStatus.values(), value));
+            case ATTENTION -> filter.needingAttention();
             case EFFECT -> filter.effect(parse(EFFECT, Effect.values(), value));
             case CONTRACT -> filter.contract(value);
             case CODE -> filter.code(value);

@@ -4,7 +4,6 @@ import dev.handofffence.Effect;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
-import dev.handofffence.operator.Explanation;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.SearchResult;
 import dev.handofffence.operator.WorkFilter;
@@ -85,7 +84,10 @@ final class SearchPage {
             filter
                 .keyPrefix()
                 .map(prefix -> Html.of("<p>Keys that start with {}</p>", Labels.code(prefix))),
-            results(matches, isWhole),
+            filter.needsAttention()
+                ? Html.of(
+                    "<p>Only jobs that need attention are shown.</p>{}", results(matches, isWhole))
+                : results(matches, isWhole),
             continuation(result)));
   }
 
@@ -123,7 +125,7 @@ final class SearchPage {
         <label class="wide">Search<input type="search" name="q" value="{}" placeholder="{}"></label>
         {}<label>Reference<input name="ref" value="{}"></label>
         {}<label>Job type<input name="contract" value="{}"></label>
-        <input type="hidden" name="state" value="{}">
+        <input type="hidden" name="state" value="{}"><input type="hidden" name="attention" value="{}">
         <label>Code or reason<input name="code" value="{}"></label>
         <label>Effect<select name="effect">{}</select></label>
         <label>Changed<select name="since">{}</select></label>
@@ -146,6 +148,7 @@ final class SearchPage {
             : Html.EMPTY,
         criteria.get(SearchCriteria.CONTRACT),
         criteria.get(SearchCriteria.STATE),
+        criteria.get(SearchCriteria.ATTENTION),
         criteria.get(SearchCriteria.CODE),
         effects(),
         periods());
@@ -164,7 +167,7 @@ final class SearchPage {
     return Html.of(
         "<a href=\"{}?{}\"{}>{}</a>",
         context.path("/work"),
-        criteria.with(SearchCriteria.STATE, value).query(),
+        criteria.with(SearchCriteria.STATE, value).with(SearchCriteria.ATTENTION, "").query(),
         value.equalsIgnoreCase(criteria.get(SearchCriteria.STATE))
             ? Html.of(" aria-current=\"true\"")
             : Html.EMPTY,
@@ -261,9 +264,7 @@ final class SearchPage {
                 key -> context.operator().flow().waiting(work))
             : Optional.empty();
     return Html.of(
-        "{}<span class=\"why\">{}</span>",
-        Labels.outcomeCode(work),
-        Labels.explanation(Explanation.of(work, wait)));
+        "{}<span class=\"why\">{}</span>", Labels.outcomeCode(work), Labels.situation(work, wait));
   }
 
   private List<Object> row(WorkView work, Optional<String> description) {

@@ -14,6 +14,7 @@ import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkHistoryEntry;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkRevision;
+import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkView;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -205,7 +206,8 @@ final class WorkPage implements Submission {
                 work.effect() == Effect.NO ? Consequence.ENDED : Consequence.NOT_SENT));
         continue;
       }
-      // The findings are refused for the same reasons, unless an operation is still pending. Only
+      // The findings are refused for the same reasons, unless an operation or a sender is awaited.
+      // Only
       // the description of NOT_APPLIED depends on the consequence.
       boolean isVerdict = action == Action.APPLIED || action == Action.REJECTED;
       CommandResult dryRun =
@@ -213,6 +215,9 @@ final class WorkPage implements Submission {
               isVerdict ? Action.NOT_APPLIED : action, each -> dryRun(each, work));
       if (isVerdict && dryRun.refused().containsKey(Problem.OUTCOME_PENDING)) {
         dryRun = dryRuns.computeIfAbsent(Action.REJECTED, each -> dryRun(each, work));
+      } else if (action == Action.APPLIED && dryRun.refused().containsKey(Problem.SENDER_AWAITED)) {
+        choices.add(choice(action, work, Consequence.MARKED_AS_APPLIED));
+        continue;
       }
       Optional<Problem> refusal = dryRun.refused().keySet().stream().findAny();
       if (refusal.isEmpty()) {
@@ -222,7 +227,7 @@ final class WorkPage implements Submission {
             .keySet()
             .forEach(each -> choices.add(choice(action, work, each)));
       } else if (!NOT_APPLICABLE.contains(refusal.get())) {
-        parts.add(unavailable(action, reason(refusal.get())));
+        parts.add(unavailable(action, reason(refusal.get(), work)));
       }
     }
     if (!choices.isEmpty()) {
@@ -231,6 +236,15 @@ final class WorkPage implements Submission {
           context.canOperate()
               ? form(work, choices)
               : Html.of("<ul class=\"choices\">{}</ul><p>You have read-only access.</p>", choices));
+    }
+    if (work.status() == WorkStatus.CHECKING
+        && !work.needsAttention()
+        && submitted("action").isEmpty()) {
+      return Layout.section(
+          "Actions",
+          Html.of(
+              "<p>The job is recovering by itself.</p><details><summary>Intervene anyway</summary>{}</details>",
+              parts));
     }
     return parts.isEmpty() ? Html.EMPTY : Layout.section("Actions", parts);
   }
@@ -346,9 +360,12 @@ final class WorkPage implements Submission {
         action.describe(work, consequence));
   }
 
-  private static String reason(Problem problem) {
+  private static String reason(Problem problem, WorkView work) {
     return switch (problem) {
-      case EVIDENCE_REQUIRED -> "It could repeat the effect, so record the outcome first.";
+      case EVIDENCE_REQUIRED ->
+          work.needsAttention()
+              ? "It could repeat the effect, so record the outcome first."
+              : "It could repeat the effect.";
       default -> problem.message();
     };
   }

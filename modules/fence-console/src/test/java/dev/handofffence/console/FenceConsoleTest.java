@@ -28,6 +28,15 @@ class FenceConsoleTest {
   }
 
   @Test
+  void proxyThatReplacesTheHostHeader_isNamedInTheError() {
+    var response = console.post("anna", "/work", Map.of(), "Origin", "http://admin.example.com");
+
+    assertThat(response.statusCode()).isEqualTo(403);
+    assertThat(response.body())
+        .contains("http://admin.example.com", "Host header (localhost:", "proxy");
+  }
+
+  @Test
   void ambiguousJob_isResolvedWithActorAndReason() {
     UUID work = FIXTURE.ambiguousJob("order-4711");
     assertThat(FIXTURE.get("vera", "/attention").body())
