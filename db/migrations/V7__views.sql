@@ -170,6 +170,7 @@ SELECT d.scope_key, d.work_id, d.contract_key,
                            ORDER BY p.lease_generation LIMIT 25) p)
            ELSE false END AS needs_attention,
        CASE WHEN d.reconcile_at IS NOT NULL THEN k.next_lookup_at END AS next_lookup_at,
+       d.looked_up_at, d.lookup_result,
        d.state = 'suspended' AS is_suspended, -- the predicate of dispatch_suspended_idx
        d.reason::text AS reason,
        CASE WHEN d.effect = 'no' AND (d.state = 'leased' OR l.awaits_review) THEN 'unknown'
@@ -193,6 +194,9 @@ FROM durable.dispatch d,
                      d.reason IN ('reconciliation_required', 'ambiguous_outcome') AND d.reconcile_at IS NOT NULL
                          AND (SELECT d.due_at + coalesce(r.lookup_delay, '0') + interval '6 hours'
                                          > pg_catalog.statement_timestamp()
+                                     -- Without a bound, no further empty lookup can settle the job.
+                                     AND (r.lookup_delay IS NULL AND d.lookup_result = 'not_found'
+                                         AND d.looked_up_at >= d.due_at) IS NOT TRUE
                               FROM durable.reconciler r
                               WHERE r.contract_name = n.name) AS is_checking) k,
      LATERAL (SELECT (d.failover_no < t.lossy_failover_no) IS TRUE AS awaits_review) l
@@ -210,7 +214,7 @@ SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_ke
        (w.final_state IS NOT NULL OR w.effect <> 'yes') AND w.payload IS NOT NULL AS unsuccessful,
        -- A failover has its own alert, so a job with a loss needs a report that puts it in doubt as well.
        w.effect = 'unknown' AND w.effect IS NOT NULL AND w.payload IS NOT NULL
-           AND (SELECT bool_or(o.kind IN ('lost', 'replayed')) IS NOT TRUE
+           AND (SELECT bool_or(o.kind = 'lost') IS NOT TRUE
                            OR coalesce(w.final_state, 'succeeded') = 'succeeded'
                            OR coalesce(max(o.entry) FILTER (WHERE o.kind IN ('unanswered', 'accepted', 'applied')), 0)
                                > coalesce(max(o.entry) FILTER (WHERE o.kind = 'absent'), 0)
@@ -230,7 +234,7 @@ SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_ke
        coalesce(d.state, w.final_state::text, applied.state) AS state,
        coalesce(d.status, w.final_state::text, applied.state) AS status,
        coalesce(d.needs_attention, w.needs_attention) AS needs_attention,
-       d.reason, d.next_lookup_at,
+       d.reason, d.next_lookup_at, d.looked_up_at, d.lookup_result,
        coalesce(waiting.effect, d.effect, w.effect,
                 CASE WHEN w.final_state = 'succeeded' OR applied.state IS NOT NULL THEN 'yes' END) AS effect,
        CASE WHEN w.effect IS NULL THEN coalesce(d.reference, applied.reference, w.reference)

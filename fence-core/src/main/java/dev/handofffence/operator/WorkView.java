@@ -71,6 +71,9 @@ public interface WorkView {
    */
   Optional<Instant> nextLookupAt();
 
+  /** {@return the last call of the reconciler; empty if there was none or the job has finished} */
+  Optional<LookupView> lastLookup();
+
   /** {@return whether the job is ready and its due time has passed} */
   boolean isDue();
 

@@ -22,6 +22,7 @@ import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkRequest;
+import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.DurableDatabase;
@@ -226,7 +227,8 @@ final class ProblemFixture implements AutoCloseable {
     queue().enqueueAndCommit(keyed.request("c", "a note"));
     worker(Body.jdbcExecutor(keyed, database.runtime(), attempt -> WorkExit.ambiguous("timeout")))
         .runOnce(1, TIMEOUT);
-    return refused(operator().resolve(WorkFilter.all(), Evidence.notApplied(), TICKET));
+    return refused(
+        operator().resolve(WorkFilter.all().state(WorkState.READY), Evidence.notApplied(), TICKET));
   }
 
   Problem retryOfABlockedJob() {

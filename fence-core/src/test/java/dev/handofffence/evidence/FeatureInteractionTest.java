@@ -45,7 +45,7 @@ class FeatureInteractionTest {
     Payment payment = new Payment(store, ProviderSafety.RECONCILE_BEFORE_RETRY);
     Runnable respond = payment.blockInSend(Payment.pending("pi_1"));
     payment.loseLease();
-    payment.resolve(Evidence.notApplied());
+    store.whileSendersSeemGone(() -> payment.resolve(Evidence.notApplied()));
     payment.run(
         work -> {
           respond.run();
@@ -82,7 +82,7 @@ class FeatureInteractionTest {
     Payment payment = new Payment(store, safety);
     Runnable respond = payment.blockInSend(WorkExit.succeeded("ch_1"));
     loseClaim();
-    payment.resolve(Evidence.notApplied());
+    store.whileSendersSeemGone(() -> payment.resolve(Evidence.notApplied()));
     payment.attempt(
         key -> {
           respond.run();

@@ -60,7 +60,7 @@ class LateEvidenceTest {
     Payment payment = new Payment(STORE, ProviderSafety.RECONCILE_BEFORE_RETRY);
     Runnable respond = payment.blockInSend(WorkExit.succeeded("ch_1"));
     payment.loseLease();
-    payment.resolve(Evidence.notApplied());
+    STORE.whileSendersSeemGone(() -> payment.resolve(Evidence.notApplied()));
     payment.run(
         work -> {
           respond.run();
@@ -76,7 +76,7 @@ class LateEvidenceTest {
     Payment payment = new Payment(STORE, ProviderSafety.MANUAL_RESOLUTION);
     Runnable respond = payment.blockInSend(WorkExit.succeeded("ch_1"));
     payment.loseLease();
-    payment.resolve(Evidence.notApplied());
+    STORE.whileSendersSeemGone(() -> payment.resolve(Evidence.notApplied()));
     payment.cancel();
     respond.run();
 
@@ -103,7 +103,7 @@ class LateEvidenceTest {
     Payment payment = new Payment(STORE, ProviderSafety.MANUAL_RESOLUTION);
     Runnable respond = payment.blockInSend(Payment.pending("pi_1"));
     payment.loseLease();
-    payment.resolve(Evidence.rejected("not_found"));
+    STORE.whileSendersSeemGone(() -> payment.resolve(Evidence.rejected("not_found")));
     respond.run();
     payment.complete(rejected ? "pi_1" : "other", Evidence.rejected("declined"));
     assertThat(payment.details().work().effect()).isEqualTo(effect);
@@ -136,7 +136,7 @@ class LateEvidenceTest {
     Payment payment = new Payment(STORE, ProviderSafety.RECONCILE_BEFORE_RETRY);
     Runnable respond = payment.blockInSend(WorkExit.succeeded("ch_1"));
     payment.loseLease();
-    payment.resolve(Evidence.notApplied());
+    STORE.whileSendersSeemGone(() -> payment.resolve(Evidence.notApplied()));
     payment.attempt(key -> WorkExit.succeeded("ch_2"));
     respond.run();
     assertThat(payment.work().result()).contains("ch_2");

@@ -9,6 +9,7 @@ import dev.handofffence.LookupDelay;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkExit;
 import dev.handofffence.evidence.Bank.Reply;
+import dev.handofffence.operator.LookupView;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkStatistics;
@@ -55,6 +56,19 @@ class NeedsAttentionTest {
     assertJob(WorkStatus.NEEDS_ATTENTION, true);
     assertThat(shop.view(ORDER).nextLookupAt()).isEmpty();
     assertThat(findings()).contains("Jobs of charge-card that need attention: 1.");
+  }
+
+  @Test
+  void emptyLookupWithAnUnboundedDelay_needsAttention() {
+    shop.lookupDelay = LookupDelay.unbounded();
+    shop.ifAbsent = Evidence.notFound();
+    shop.attempt(ORDER, Reply.TIME_OUT);
+    assertJob(WorkStatus.CHECKING, false);
+
+    shop.runLater();
+    assertJob(WorkStatus.NEEDS_ATTENTION, true);
+    assertThat(shop.view(ORDER).lastLookup().map(LookupView::result))
+        .contains(LookupView.Result.NOT_FOUND);
   }
 
   enum Lookups {

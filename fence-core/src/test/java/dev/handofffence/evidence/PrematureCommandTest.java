@@ -73,7 +73,10 @@ class PrematureCommandTest {
 
     for (Evidence<String> finding : NO_EFFECT) {
       for (WorkFilter filter :
-          List.of(WorkFilter.all(), Shop.byContract().effect(Effect.UNKNOWN), selection())) {
+          List.of(
+              WorkFilter.byState(shop.state(ORDER)),
+              Shop.byContract().effect(Effect.UNKNOWN),
+              selection())) {
         assertThat(shop.previewResolve(filter, finding).jobs()).isEmpty();
         assertThat(shop.resolve(filter, finding).refused()).containsEntry(Problem.RECOVERING, 2L);
       }

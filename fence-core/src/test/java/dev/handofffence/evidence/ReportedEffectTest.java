@@ -48,7 +48,7 @@ class ReportedEffectTest {
     shop.enqueue(ORDER);
     Consumer<Reply> resume = shop.freezeInSend(ORDER);
     shop.runLater();
-    shop.resolve(shop.byId(ORDER), Evidence.notApplied());
+    shop.store.whileSendersSeemGone(() -> shop.resolve(shop.byId(ORDER), Evidence.notApplied()));
     shop.cancel(ORDER);
     shop.run();
     if (byWebhook) {

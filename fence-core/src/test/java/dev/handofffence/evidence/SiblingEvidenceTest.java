@@ -127,7 +127,8 @@ class SiblingEvidenceTest {
     shop.disconnectStandby();
     Consumer<Reply> resume = shop.freezeInSend(ORDER);
     shop.failOver();
-    shop.resolve(shop.byId(ORDER), Evidence.rejected("fraud"));
+    shop.store.whileSendersSeemGone(
+        () -> shop.resolve(shop.byId(ORDER), Evidence.rejected("fraud")));
     assertThat(shop.state(ORDER)).isEqualTo(WorkState.FAILED);
     resume.accept(TIME_OUT);
     shop.retry(WorkFilter.all());
@@ -142,7 +143,7 @@ class SiblingEvidenceTest {
     shop.enqueue(ORDER);
     Consumer<Reply> resume = shop.freezeInSend(ORDER);
     shop.runLater();
-    shop.resolve(shop.byId(ORDER), Evidence.notApplied());
+    shop.store.whileSendersSeemGone(() -> shop.resolve(shop.byId(ORDER), Evidence.notApplied()));
     shop.beforeHandoff = () -> resume.accept(DECLINE);
     shop.runLater();
 

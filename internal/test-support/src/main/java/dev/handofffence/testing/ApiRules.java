@@ -13,7 +13,7 @@ final class ApiRules {
 
   /** The verbs that may start a boolean accessor. The specification fixes handoffPrepared. */
   private static final String PREDICATE =
-      "(is|has|includes|names|agrees)([A-Z].*)?|handoffPrepared";
+      "(is|has|includes|names|needs|agrees)([A-Z].*)?|handoffPrepared";
 
   /** Patterns of irregular names, each with its correction. */
   private static final Map<String, String> IRREGULAR =

@@ -6,6 +6,7 @@ import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.CommandWarning;
 import dev.handofffence.operator.Explanation;
 import dev.handofffence.operator.FlowWait;
+import dev.handofffence.operator.LookupView;
 import dev.handofffence.operator.PermitState;
 import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.WorkContent;
@@ -137,6 +138,8 @@ final class WorkCommands {
               "needsAttention",
               "why",
               "until",
+              "lastLookup",
+              "lookupResult",
               "nextLookup",
               "worker",
               "runningSince",
@@ -171,6 +174,8 @@ final class WorkCommands {
           work.needsAttention(),
           explanation.text(),
           explanation.until(),
+          work.lastLookup().map(LookupView::endedAt),
+          work.lastLookup().map(LookupView::result),
           work.nextLookupAt(),
           running.flatMap(PermitView::worker).or(work::awaitedWorker),
           running.map(PermitView::grantedAt),

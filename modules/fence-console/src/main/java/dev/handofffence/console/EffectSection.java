@@ -2,6 +2,7 @@ package dev.handofffence.console;
 
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.FlowWait;
+import dev.handofffence.operator.LookupView;
 import dev.handofffence.operator.WorkContent;
 import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkStatus;
@@ -32,7 +33,7 @@ record EffectSection(
         """
     <section class="effect {}"><h2>Did the effect happen? <strong>{}</strong></h2>
     <p>{} {}</p>
-    <dl><dt>State</dt><dd class="situation">{} {} {}</dd>{}{}{}{}</dl></section>
+    <dl><dt>State</dt><dd class="situation">{} {} {}</dd>{}{}{}{}{}</dl></section>
     """,
         Labels.lower(work.effect()),
         Labels.capitalized(work.effect()),
@@ -45,12 +46,19 @@ record EffectSection(
             .map(Labels::running)
             .orElseGet(() -> Labels.situation(work, flowWait)),
         Labels.outcomeCode(work),
+        work.lastLookup().map(EffectSection::lastLookup),
         work.nextLookupAt()
             .filter(time -> work.status() != WorkStatus.CHECKING)
             .map(time -> Layout.detail("Next lookup", Labels.timestamp(time))),
         Layout.detail("Provider key", Labels.code(work.providerKey())),
         details.reference().map(reference -> Layout.detail("Reference", Labels.code(reference))),
         result());
+  }
+
+  private static Html lastLookup(LookupView lookup) {
+    return Layout.detail(
+        "Last lookup",
+        Html.of("{} at {}", lookup.result().description(), Labels.timestamp(lookup.endedAt())));
   }
 
   private Optional<Html> result() {

@@ -3,6 +3,7 @@ package dev.handofffence.internal.operations.query;
 import dev.handofffence.Effect;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
+import dev.handofffence.operator.LookupView;
 import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkView;
@@ -32,6 +33,7 @@ record WorkSnapshot(
     WorkStatus status,
     boolean needsAttention,
     Optional<Instant> nextLookupAt,
+    Optional<LookupView> lastLookup,
     boolean isDue,
     Optional<String> orderingKey,
     Optional<String> blockedBy,

@@ -22,11 +22,13 @@ import dev.handofffence.Effect;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.lifecycle.Answer;
+import dev.handofffence.internal.operations.view.Views;
 import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.store.LookupSql;
 import dev.handofffence.internal.store.WorkReader;
+import dev.handofffence.operator.LookupView;
 import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkView;
@@ -98,6 +100,8 @@ public final class WorkViewSql {
           WORK_STATE.STATUS,
           WORK_STATE.NEEDS_ATTENTION,
           WORK_STATE.NEXT_LOOKUP_AT,
+          WORK_STATE.LOOKED_UP_AT,
+          WORK_STATE.LOOKUP_RESULT,
           IS_DUE,
           WORK_STATE.ORDERING_KEY,
           BLOCKED_BY,
@@ -162,6 +166,9 @@ public final class WorkViewSql {
         Enums.of(WorkStatus.class, row.get(WORK_STATE.STATUS)),
         row.get(WORK_STATE.NEEDS_ATTENTION),
         Optional.ofNullable(row.get(WORK_STATE.NEXT_LOOKUP_AT)),
+        Optional.ofNullable(row.get(WORK_STATE.LOOKUP_RESULT))
+            .map(result -> Enums.of(LookupView.Result.class, result))
+            .map(result -> new Views.LookupView(row.get(WORK_STATE.LOOKED_UP_AT), result)),
         state == WorkState.READY && row.get(IS_DUE),
         Optional.ofNullable(row.get(WORK_STATE.ORDERING_KEY)),
         Optional.ofNullable(row.get(BLOCKED_BY)),

@@ -220,6 +220,9 @@ public final class Views {
     }
   }
 
+  public record LookupView(Instant endedAt, dev.handofffence.operator.LookupView.Result result)
+      implements dev.handofffence.operator.LookupView {}
+
   public record WorkCount(
       String contract,
       WorkStatus status,

@@ -28,7 +28,7 @@ record Alerts(List<Alert> firing) {
   static final Path RULES = Path.of("../fence-telemetry/monitoring/prometheus-alerts.yml");
 
   /** The rule whose value is the number of jobs that need a person. */
-  static final String JOBS = "FenceWorkSuspended";
+  static final String JOBS = "FenceWorkNeedsAttention";
 
   /** Expects no alert, so that promtool prints those that fire. */
   private static final String TEST =

@@ -1,0 +1,39 @@
+package dev.handofffence.operator;
+
+import java.time.Instant;
+
+/**
+ * A call of a job's reconciler.
+ *
+ * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
+ */
+public interface LookupView {
+  /** {@return when the call ended, by the database clock} */
+  Instant endedAt();
+
+  /** {@return what the call found} */
+  Result result();
+
+  /** What a lookup found. {@link WorkView#effect} says what follows from it. */
+  enum Result {
+    /** The provider has an operation for the job. */
+    FOUND("An operation was found"),
+    /** The provider showed no operation. A request may still arrive. */
+    NOT_FOUND("Nothing was found"),
+    /** The reconciler could not tell. */
+    UNKNOWN("The outcome was not known yet"),
+    /** The reconciler threw an exception or timed out. */
+    FAILED("The lookup failed");
+
+    private final String description;
+
+    Result(String description) {
+      this.description = description;
+    }
+
+    /** {@return an English phrase for display; the wording may change in any release} */
+    public String description() {
+      return description;
+    }
+  }
+}
