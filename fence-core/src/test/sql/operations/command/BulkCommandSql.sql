@@ -45,3 +45,89 @@ from
     )
     fetch next 1 rows only
   ) as job;
+
+-- BulkCommandSql.SENDERS
+select
+  job.work_id,
+  found.sender_id,
+  found.is_connected,
+  found.heartbeat_at,
+  found.is_overdue
+from
+  unnest(cast(
+    :target_command_id
+    as varchar[]
+  ), cast(
+    :target_work_id
+    as uuid[]
+  )) with ordinality as target (command_id, work_id, ordinality),
+  lateral (
+    select durable.work_state.work_id, durable.work_state.state, durable.work_state.provider_key
+    from durable.work_state
+    where (
+      durable.work_state.scope_key = :scope_key
+      and durable.work_state.work_id = target.work_id
+    )
+    fetch next 1 rows only
+  ) as job,
+  lateral (
+    select
+      senders.sender_id,
+      (((
+        (
+          select pooled.pooled
+          from durable.worker as pooled
+            join durable.live_worker
+              on durable.live_worker.worker_id = pooled.worker_id
+          where pooled.worker_id = senders.sender_id
+        )
+        or durable.has_session(worker := senders.sender_id)
+      )) is true) as is_connected,
+      sender.heartbeat_at,
+      ((job.provider_key = any (
+        sender.overdue_jobs
+      )) is true) as is_overdue
+    from (
+      select durable.permit.lease_owner as sender_id
+      from durable.permit
+      where (
+        durable.permit.scope_key = :scope_key
+        and durable.permit.work_id = job.work_id
+        and durable.permit.report = cast('unanswered' as durable.fact_kind)
+      )
+      union
+      select durable.worker.worker_id
+      from durable.worker
+      where (
+        durable.worker.overdue_jobs is not null
+        and job.provider_key = any (
+          durable.worker.overdue_jobs
+        )
+      )
+      offset 0 rows
+    ) as senders
+      left outer join durable.worker as sender
+        on sender.worker_id = senders.sender_id
+    order by senders.sender_id
+  ) as found
+where job.state = 'suspended';
+
+-- BulkCommandSql.STATUSES
+select job.work_id, job.status, job.needs_attention
+from
+  unnest(cast(
+    :target_command_id
+    as varchar[]
+  ), cast(
+    :target_work_id
+    as uuid[]
+  )) with ordinality as target (command_id, work_id, ordinality),
+  lateral (
+    select durable.work_state.work_id, durable.work_state.status, durable.work_state.needs_attention
+    from durable.work_state
+    where (
+      durable.work_state.scope_key = :scope_key
+      and durable.work_state.work_id = target.work_id
+    )
+    fetch next 1 rows only
+  ) as job;

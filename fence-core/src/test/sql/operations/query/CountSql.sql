@@ -7,7 +7,8 @@ select
   count_jobs.jobs,
   count_jobs.age,
   count_jobs.unpaused_age,
-  count_jobs.failing_for
+  count_jobs.failing_for,
+  count_jobs.needs_attention
 from durable.count_jobs(true);
 
 -- CountSql.FAILING_CALLS
@@ -17,6 +18,19 @@ from durable.count_failing_calls();
 -- CountSql.FAILING_SCOPES
 select distinct pg_catalog.unnest(count_failing_calls.scope_keys) as scope_key
 from durable.count_failing_calls();
+
+-- CountSql.OPEN
+select
+  count_jobs.contract_name,
+  count_jobs.status,
+  count_jobs.code,
+  count_jobs.effect,
+  count_jobs.jobs,
+  count_jobs.age,
+  count_jobs.unpaused_age,
+  count_jobs.failing_for,
+  count_jobs.needs_attention
+from durable.count_jobs(false);
 
 -- CountSql.RECENT
 select
@@ -29,6 +43,7 @@ select
   recent_counts.age,
   recent_counts.unpaused_age,
   recent_counts.failing_for,
+  recent_counts.needs_attention,
   recent_counts.source,
   recent_counts.calls
 from durable.recent_counts();

@@ -11,6 +11,10 @@ select
       :status = ''
       or job.status = :status
     )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
+    )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
       :scope_id = ''
@@ -101,6 +105,10 @@ select
   job.max_attempts,
   job.state,
   job.status,
+  job.needs_attention,
+  job.next_lookup_at,
+  job.looked_up_at,
+  job.lookup_result,
   job.is_due,
   job.ordering_key,
   job.blocked_by,
@@ -203,6 +211,10 @@ from (
       durable.contract.max_attempts,
       durable.work_state.state,
       durable.work_state.status,
+      durable.work_state.needs_attention,
+      durable.work_state.next_lookup_at,
+      durable.work_state.looked_up_at,
+      durable.work_state.lookup_result,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case
@@ -328,6 +340,10 @@ where (
     and (
       :status = ''
       or job.status = :status
+    )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
     )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
@@ -423,6 +439,10 @@ select
       :status = ''
       or job.status = :status
     )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
+    )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
       :scope_id = ''
@@ -513,6 +533,10 @@ select
   job.max_attempts,
   job.state,
   job.status,
+  job.needs_attention,
+  job.next_lookup_at,
+  job.looked_up_at,
+  job.lookup_result,
   job.is_due,
   job.ordering_key,
   job.blocked_by,
@@ -591,6 +615,10 @@ from (
       durable.contract.max_attempts,
       durable.work_state.state,
       durable.work_state.status,
+      durable.work_state.needs_attention,
+      durable.work_state.next_lookup_at,
+      durable.work_state.looked_up_at,
+      durable.work_state.lookup_result,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case
@@ -716,6 +744,10 @@ where (
     and (
       :status = ''
       or job.status = :status
+    )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
     )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
@@ -811,6 +843,10 @@ select
       :status = ''
       or job.status = :status
     )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
+    )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
       :scope_id = ''
@@ -901,6 +937,10 @@ select
   job.max_attempts,
   job.state,
   job.status,
+  job.needs_attention,
+  job.next_lookup_at,
+  job.looked_up_at,
+  job.lookup_result,
   job.is_due,
   job.ordering_key,
   job.blocked_by,
@@ -966,6 +1006,10 @@ from (
       durable.contract.max_attempts,
       durable.work_state.state,
       durable.work_state.status,
+      durable.work_state.needs_attention,
+      durable.work_state.next_lookup_at,
+      durable.work_state.looked_up_at,
+      durable.work_state.lookup_result,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case
@@ -1091,6 +1135,10 @@ where (
     and (
       :status = ''
       or job.status = :status
+    )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
     )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
@@ -1186,6 +1234,10 @@ select
       :status = ''
       or job.status = :status
     )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
+    )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
       :scope_id = ''
@@ -1276,6 +1328,10 @@ select
   job.max_attempts,
   job.state,
   job.status,
+  job.needs_attention,
+  job.next_lookup_at,
+  job.looked_up_at,
+  job.lookup_result,
   job.is_due,
   job.ordering_key,
   job.blocked_by,
@@ -1341,6 +1397,10 @@ from (
       durable.contract.max_attempts,
       durable.work_state.state,
       durable.work_state.status,
+      durable.work_state.needs_attention,
+      durable.work_state.next_lookup_at,
+      durable.work_state.looked_up_at,
+      durable.work_state.lookup_result,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case
@@ -1466,6 +1526,10 @@ where (
     and (
       :status = ''
       or job.status = :status
+    )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
     )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
@@ -1561,6 +1625,10 @@ select
       :status = ''
       or job.status = :status
     )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
+    )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
       :scope_id = ''
@@ -1651,6 +1719,10 @@ select
   job.max_attempts,
   job.state,
   job.status,
+  job.needs_attention,
+  job.next_lookup_at,
+  job.looked_up_at,
+  job.lookup_result,
   job.is_due,
   job.ordering_key,
   job.blocked_by,
@@ -1732,6 +1804,10 @@ from (
       durable.contract.max_attempts,
       durable.work_state.state,
       durable.work_state.status,
+      durable.work_state.needs_attention,
+      durable.work_state.next_lookup_at,
+      durable.work_state.looked_up_at,
+      durable.work_state.lookup_result,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case
@@ -1857,6 +1933,10 @@ where (
     and (
       :status = ''
       or job.status = :status
+    )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
     )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
@@ -1952,6 +2032,10 @@ select
       :status = ''
       or job.status = :status
     )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
+    )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
       :scope_id = ''
@@ -2042,6 +2126,10 @@ select
   job.max_attempts,
   job.state,
   job.status,
+  job.needs_attention,
+  job.next_lookup_at,
+  job.looked_up_at,
+  job.lookup_result,
   job.is_due,
   job.ordering_key,
   job.blocked_by,
@@ -2108,6 +2196,10 @@ from (
       durable.contract.max_attempts,
       durable.work_state.state,
       durable.work_state.status,
+      durable.work_state.needs_attention,
+      durable.work_state.next_lookup_at,
+      durable.work_state.looked_up_at,
+      durable.work_state.lookup_result,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case
@@ -2233,6 +2325,10 @@ where (
     and (
       :status = ''
       or job.status = :status
+    )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
     )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
@@ -2328,6 +2424,10 @@ select
       :status = ''
       or job.status = :status
     )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
+    )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
       :scope_id = ''
@@ -2418,6 +2518,10 @@ select
   job.max_attempts,
   job.state,
   job.status,
+  job.needs_attention,
+  job.next_lookup_at,
+  job.looked_up_at,
+  job.lookup_result,
   job.is_due,
   job.ordering_key,
   job.blocked_by,
@@ -2483,6 +2587,10 @@ from (
       durable.contract.max_attempts,
       durable.work_state.state,
       durable.work_state.status,
+      durable.work_state.needs_attention,
+      durable.work_state.next_lookup_at,
+      durable.work_state.looked_up_at,
+      durable.work_state.lookup_result,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case
@@ -2608,6 +2716,10 @@ where (
     and (
       :status = ''
       or job.status = :status
+    )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
     )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
@@ -2703,6 +2815,10 @@ select
       :status = ''
       or job.status = :status
     )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
+    )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
       :scope_id = ''
@@ -2793,6 +2909,10 @@ select
   job.max_attempts,
   job.state,
   job.status,
+  job.needs_attention,
+  job.next_lookup_at,
+  job.looked_up_at,
+  job.lookup_result,
   job.is_due,
   job.ordering_key,
   job.blocked_by,
@@ -2855,6 +2975,10 @@ from (
       durable.contract.max_attempts,
       durable.work_state.state,
       durable.work_state.status,
+      durable.work_state.needs_attention,
+      durable.work_state.next_lookup_at,
+      durable.work_state.looked_up_at,
+      durable.work_state.lookup_result,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case
@@ -2980,6 +3104,10 @@ where (
     and (
       :status = ''
       or job.status = :status
+    )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
     )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
@@ -3075,6 +3203,10 @@ select
       :status = ''
       or job.status = :status
     )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
+    )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
       :scope_id = ''
@@ -3165,6 +3297,10 @@ select
   job.max_attempts,
   job.state,
   job.status,
+  job.needs_attention,
+  job.next_lookup_at,
+  job.looked_up_at,
+  job.lookup_result,
   job.is_due,
   job.ordering_key,
   job.blocked_by,
@@ -3221,6 +3357,10 @@ from (
       durable.contract.max_attempts,
       durable.work_state.state,
       durable.work_state.status,
+      durable.work_state.needs_attention,
+      durable.work_state.next_lookup_at,
+      durable.work_state.looked_up_at,
+      durable.work_state.lookup_result,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case
@@ -3346,6 +3486,10 @@ where (
     and (
       :status = ''
       or job.status = :status
+    )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
     )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
@@ -3441,6 +3585,10 @@ select
       :status = ''
       or job.status = :status
     )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
+    )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
       :scope_id = ''
@@ -3531,6 +3679,10 @@ select
   job.max_attempts,
   job.state,
   job.status,
+  job.needs_attention,
+  job.next_lookup_at,
+  job.looked_up_at,
+  job.lookup_result,
   job.is_due,
   job.ordering_key,
   job.blocked_by,
@@ -3615,6 +3767,10 @@ from (
       durable.contract.max_attempts,
       durable.work_state.state,
       durable.work_state.status,
+      durable.work_state.needs_attention,
+      durable.work_state.next_lookup_at,
+      durable.work_state.looked_up_at,
+      durable.work_state.lookup_result,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case
@@ -3740,6 +3896,10 @@ where (
     and (
       :status = ''
       or job.status = :status
+    )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
     )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
@@ -3835,6 +3995,10 @@ select
       :status = ''
       or job.status = :status
     )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
+    )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
       :scope_id = ''
@@ -3925,6 +4089,10 @@ select
   job.max_attempts,
   job.state,
   job.status,
+  job.needs_attention,
+  job.next_lookup_at,
+  job.looked_up_at,
+  job.lookup_result,
   job.is_due,
   job.ordering_key,
   job.blocked_by,
@@ -3990,6 +4158,10 @@ from (
       durable.contract.max_attempts,
       durable.work_state.state,
       durable.work_state.status,
+      durable.work_state.needs_attention,
+      durable.work_state.next_lookup_at,
+      durable.work_state.looked_up_at,
+      durable.work_state.lookup_result,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case
@@ -4115,6 +4287,10 @@ where (
     and (
       :status = ''
       or job.status = :status
+    )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
     )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
@@ -4210,6 +4386,10 @@ select
       :status = ''
       or job.status = :status
     )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
+    )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
       :scope_id = ''
@@ -4300,6 +4480,10 @@ select
   job.max_attempts,
   job.state,
   job.status,
+  job.needs_attention,
+  job.next_lookup_at,
+  job.looked_up_at,
+  job.lookup_result,
   job.is_due,
   job.ordering_key,
   job.blocked_by,
@@ -4365,6 +4549,10 @@ from (
       durable.contract.max_attempts,
       durable.work_state.state,
       durable.work_state.status,
+      durable.work_state.needs_attention,
+      durable.work_state.next_lookup_at,
+      durable.work_state.looked_up_at,
+      durable.work_state.lookup_result,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case
@@ -4490,6 +4678,10 @@ where (
     and (
       :status = ''
       or job.status = :status
+    )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
     )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
@@ -4585,6 +4777,10 @@ select
       :status = ''
       or job.status = :status
     )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
+    )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
       :scope_id = ''
@@ -4675,6 +4871,10 @@ select
   job.max_attempts,
   job.state,
   job.status,
+  job.needs_attention,
+  job.next_lookup_at,
+  job.looked_up_at,
+  job.lookup_result,
   job.is_due,
   job.ordering_key,
   job.blocked_by,
@@ -4740,6 +4940,10 @@ from (
       durable.contract.max_attempts,
       durable.work_state.state,
       durable.work_state.status,
+      durable.work_state.needs_attention,
+      durable.work_state.next_lookup_at,
+      durable.work_state.looked_up_at,
+      durable.work_state.lookup_result,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case
@@ -4865,6 +5069,10 @@ where (
     and (
       :status = ''
       or job.status = :status
+    )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
     )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
@@ -4960,6 +5168,10 @@ select
       :status = ''
       or job.status = :status
     )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
+    )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
       :scope_id = ''
@@ -5050,6 +5262,10 @@ select
   job.max_attempts,
   job.state,
   job.status,
+  job.needs_attention,
+  job.next_lookup_at,
+  job.looked_up_at,
+  job.lookup_result,
   job.is_due,
   job.ordering_key,
   job.blocked_by,
@@ -5133,6 +5349,10 @@ from (
       durable.contract.max_attempts,
       durable.work_state.state,
       durable.work_state.status,
+      durable.work_state.needs_attention,
+      durable.work_state.next_lookup_at,
+      durable.work_state.looked_up_at,
+      durable.work_state.lookup_result,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case
@@ -5258,6 +5478,10 @@ where (
     and (
       :status = ''
       or job.status = :status
+    )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
     )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
@@ -5353,6 +5577,10 @@ select
       :status = ''
       or job.status = :status
     )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
+    )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
       :scope_id = ''
@@ -5443,6 +5671,10 @@ select
   job.max_attempts,
   job.state,
   job.status,
+  job.needs_attention,
+  job.next_lookup_at,
+  job.looked_up_at,
+  job.lookup_result,
   job.is_due,
   job.ordering_key,
   job.blocked_by,
@@ -5508,6 +5740,10 @@ from (
       durable.contract.max_attempts,
       durable.work_state.state,
       durable.work_state.status,
+      durable.work_state.needs_attention,
+      durable.work_state.next_lookup_at,
+      durable.work_state.looked_up_at,
+      durable.work_state.lookup_result,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case
@@ -5633,6 +5869,10 @@ where (
     and (
       :status = ''
       or job.status = :status
+    )
+    and (
+      not (:needs_attention)
+      or job.needs_attention
     )
     and (pg_catalog.starts_with(job.idempotency_key, :key_prefix))
     and (
