@@ -175,7 +175,8 @@ $$
           FROM (SELECT d.contract_key, d.scope_key, d.status, d.effect, d.needs_attention,
                        CASE WHEN d.status = 'checking' THEN d.next_lookup_at
                             ELSE coalesce(d.leased_at, d.due_at) END AS since,
-                       coalesce(CASE WHEN d.status <> 'checking' THEN d.reason END, CASE WHEN d.lease_generation > 0 THEN
+                       coalesce(CASE WHEN d.status <> 'checking' THEN d.reason END,
+                                CASE WHEN d.lease_generation > 0 THEN
                            (SELECT p.code
                             FROM durable.permit p
                             WHERE p.scope_key = d.scope_key AND p.work_id = d.work_id AND p.code IS NOT NULL

@@ -324,6 +324,7 @@ final class PlanWorkload {
     String reversed = send(work -> WorkExit.succeeded("paid", reference));
     runDue();
     queue.reportOutcome(CHARGE, reference, Evidence.rejected("returned"));
+    operator.dryRun().resolve(byKey(reversed), Evidence.notApplied(), AUDIT);
     operator.resolve(byKey(reversed), Evidence.applied("paid"), AUDIT);
     operator.conflicts().forEach(conflict -> operator.acknowledge(conflict, AUDIT));
   }

@@ -29,7 +29,7 @@ class FenceConsoleTest {
 
   @Test
   void proxyThatReplacesTheHostHeader_isNamedInTheError() {
-    var response = console.post("anna", "/work", Map.of(), "Origin", "http://admin.example.com");
+    var response = FIXTURE.post("anna", "/work", Map.of(), "Origin", "http://admin.example.com");
 
     assertThat(response.statusCode()).isEqualTo(403);
     assertThat(response.body())
