@@ -10,6 +10,7 @@ import dev.handofffence.WorkRequest;
 import dev.handofffence.WorkState;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
 
@@ -29,28 +30,30 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
   private final StoreTime storeTime;
   private final ManualWorker worker;
   private final Supplier<WorkRequest<P, R>> requests;
-  private final DefaultFakeProvider<?> provider;
+  private final ObservedProvider provider;
+  private final Set<String> exemptTables;
   private final WorkContract<P, R> contract;
   private final boolean hasReconciler;
   private final Faults faults;
-  private ScenarioRun run = new ScenarioRun(Faults.NONE);
+  private ScenarioRun run = new ScenarioRun(Faults.NONE, Set.of());
 
   FailureModeVerifier(
       WorkQueue queue,
       StoreTime storeTime,
       ManualWorker applicationWorker,
       Supplier<WorkRequest<P, R>> requests,
-      DefaultFakeProvider<?> provider) {
+      ObservedProvider provider,
+      Set<String> exemptTables) {
     this.queue = queue;
     this.storeTime = storeTime;
     this.requests = requests;
     this.provider = provider;
+    this.exemptTables = exemptTables;
     this.contract = requests.get().contract();
     WorkDefinition<P, R> definition = applicationWorker.definition(contract);
     this.hasReconciler =
         definition.reconciler().isPresent()
             && contract.providerSafety() != ProviderSafety.MANUAL_RESOLUTION;
-    storeTime.attach(provider);
     this.worker =
         applicationWorker
             .ignoringEarlyStops()
@@ -63,17 +66,16 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
     Report report = new Report(contract);
     try {
       ScenarioResult baseline = runScenario(Faults.NONE);
-      baseline.requireCall();
+      baseline.requireCall(provider);
       report.add(baseline);
       report.throwIfAny();
       baseline.requireSuccess();
-      ExceptionMappings.check(run, provider);
-      boolean usesFence = run.attempts().stream().anyMatch(RecordedAttempt::hasUsedFence);
-      for (FaultScenario scenario : faults.all(provider.ambiguousFailures(), usesFence)) {
-        report.add(runScenario(scenario));
-      }
-      if (contract.providerSafety() == ProviderSafety.PROVIDER_KEYED && provider.isKeyed()) {
-        report.add(runScenario(Faults.keyExpiry(storeTime, provider.keyLifetime())));
+      for (FaultScenario scenario : provider.scenarios(faults, baseline)) {
+        ScenarioResult result = runScenario(scenario);
+        report.add(result);
+        if (result.mistakes().contains(Mistake.CLIENT_REPEATED)) {
+          break; // retries in the background would be blamed on the next scenario
+        }
       }
     } finally {
       storeTime.clear();
@@ -83,12 +85,12 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
 
   private ScenarioResult runScenario(FaultScenario scenario) {
     storeTime.clear();
-    run = new ScenarioRun(scenario);
+    run = new ScenarioRun(scenario, exemptTables);
     WorkQueue scoped =
         scenario.disablesScope() ? queue.scope("failure-modes." + UUID.randomUUID()) : queue;
     WorkRequest<P, R> request = request("");
-    provider.withBehavior(
-        run::called,
+    provider.observe(
+        run,
         () -> {
           enqueue(scoped, request);
           finish(scoped, request.key());

@@ -70,19 +70,37 @@ final class Faults {
   }
 
   /**
-   * Returns the scenarios that apply to every contract.
+   * Returns the scenarios whose fault occurs before or after the provider is called.
    *
-   * @param clientFailures the exceptions registered with {@link FakeProvider#mayThrow}
-   * @param usesFence whether the executor calls the fence directly instead of using {@code handOff}
+   * @param baseline the run without faults
    */
-  List<FaultScenario> all(List<Supplier<? extends Exception>> clientFailures, boolean usesFence) {
+  List<FaultScenario> aroundTheCall(ScenarioRun baseline) {
+    boolean usesFence = baseline.attempts().stream().anyMatch(RecordedAttempt::hasUsedFence);
     List<FaultScenario> scenarios = new ArrayList<>(refusals());
     scenarios.addAll(databaseFaults());
     scenarios.addAll(betweenCommitAndSend(usesFence));
-    Stream.concat(AMBIGUOUS_FAILURES.stream(), clientFailures.stream())
-        .forEach(failure -> scenarios.addAll(providerFaults(failure)));
     scenarios.addAll(crashes());
     return scenarios;
+  }
+
+  /**
+   * Returns the scenarios whose fault occurs inside a {@link FakeProvider}.
+   *
+   * @param clientFailures the exceptions registered with {@link FakeProvider#mayThrow}
+   */
+  List<FaultScenario> duringTheCall(List<Supplier<? extends Exception>> clientFailures) {
+    List<FaultScenario> scenarios = new ArrayList<>();
+    scenarios.add(slowProvider(FaultPoint.APPLIED));
+    Stream.concat(AMBIGUOUS_FAILURES.stream(), clientFailures.stream())
+        .forEach(failure -> scenarios.addAll(providerFaults(failure)));
+    scenarios.add(scenario("the process died before the effect", FaultPoint.CALLED, this::crash));
+    scenarios.add(scenario("the process died after the effect", FaultPoint.APPLIED, this::crash));
+    return scenarios;
+  }
+
+  /** Returns the scenario in which the lease expires at a point after the effect. */
+  FaultScenario slowProvider(FaultPoint point) {
+    return scenario("another worker took over while the provider was slow", point, this::takeOver);
   }
 
   /**
@@ -154,11 +172,6 @@ final class Faults {
             "another worker took over between commit and send",
             FaultPoint.COMMITTED,
             this::takeOver));
-    scenarios.add(
-        scenario(
-            "another worker took over while the provider was slow",
-            FaultPoint.APPLIED,
-            this::takeOver));
     // An executor that calls the fence directly must check the cancellation token itself.
     // For all other executors, Handoff.thenSend checks the token.
     if (usesFence) {
@@ -194,8 +207,6 @@ final class Faults {
             FaultPoint.CALLBACK_RETURNED,
             this::crashInCallback),
         scenario("the process died between commit and send", FaultPoint.COMMITTED, this::crash),
-        scenario("the process died before the effect", FaultPoint.CALLED, this::crash),
-        scenario("the process died after the effect", FaultPoint.APPLIED, this::crash),
         scenario(
             "the process died before recording the outcome", FaultPoint.RETURNED, this::crash));
   }

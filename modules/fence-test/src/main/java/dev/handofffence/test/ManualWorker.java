@@ -10,10 +10,12 @@ import dev.handofffence.test.StoreTime.Due;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -49,6 +51,7 @@ final class ManualWorker implements TestWorker {
   private final Consumer<Problem> onEarlyStop;
   private final int concurrency;
   private final Map<String, WorkDefinition<?, ?>> definitions = new LinkedHashMap<>();
+  private final Set<String> exemptTables = new HashSet<>();
 
   /**
    * One worker per nesting level of {@link #runOnce} calls. These calls are nested when a test runs
@@ -170,8 +173,27 @@ final class ManualWorker implements TestWorker {
   @Override
   public <P, R> void verifyFailureModes(
       Supplier<WorkRequest<P, R>> requests, FakeProvider<?> provider) {
-    new FailureModeVerifier<>(queue, storeTime, this, requests, (DefaultFakeProvider<?>) provider)
-        .check();
+    verify(requests, new ObservedFake((DefaultFakeProvider<?>) provider, storeTime));
+  }
+
+  @Override
+  public <P, R> void verifyFailureModes(WorkRequest<P, R> request, ProviderProxy proxy) {
+    verifyFailureModes(() -> request, proxy);
+  }
+
+  @Override
+  public <P, R> void verifyFailureModes(Supplier<WorkRequest<P, R>> requests, ProviderProxy proxy) {
+    verify(requests, new ObservedProxy((DefaultProviderProxy) proxy));
+  }
+
+  private <P, R> void verify(Supplier<WorkRequest<P, R>> requests, ObservedProvider provider) {
+    new FailureModeVerifier<>(queue, storeTime, this, requests, provider, exemptTables).check();
+  }
+
+  @Override
+  public TestWorker allowUnlockedReads(String... tables) {
+    exemptTables.addAll(List.of(tables));
+    return this;
   }
 
   /** Returns the definition of a contract. */

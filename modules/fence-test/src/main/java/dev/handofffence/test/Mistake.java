@@ -23,6 +23,10 @@ enum Mistake {
       "The executor called the provider before confirming the commit.",
       "Committing an aborted transaction can roll back silently. Call "
           + "fence().requireCommitted(result) first, or use handOff."),
+  UNLOCKED_READ(
+      "The authorization read a table without a lock, so it can miss a concurrent revocation.",
+      "Add FOR SHARE to the query and to each of its subqueries. If the table cannot revoke the "
+          + "job, or another lock protects it, pass its name to TestWorker.allowUnlockedReads."),
   IGNORED_TOKEN(
       "The executor called the provider after its token was canceled.",
       "Check work.cancellation() between the commit and the call, or use thenSend."),
@@ -34,6 +38,11 @@ enum Mistake {
       "The executor called the provider with a different idempotency key.",
       "Use the key passed to thenSend (work.providerKey()), so that the provider can "
           + "deduplicate retries."),
+  REQUEST_WITHOUT_KEY(
+      "A request had no idempotency key, or not the same key as the job's other requests.",
+      "Send work.providerKey() with every request. If the provider does not expect it in the "
+          + "header Idempotency-Key, set ProviderProxy.idempotencyKey. Use ProviderProxy.exempt "
+          + "for a request that cannot cause the effect."),
   CHANGED_PARAMETERS(
       "The executor repeated a key with different parameters, which the provider refused.",
       "Build the request from the payload only. Do not include timestamps, random values or "
@@ -49,6 +58,11 @@ enum Mistake {
   SENT_TWICE(
       "The executor called the provider again although the first call may have had an effect.",
       "Return after the first call. Use a separate job for each effect."),
+  CLIENT_REPEATED(
+      "The client sent another request although the first may have had an effect.",
+      "Use a checked HTTP client, or turn off retries in both the SDK and its HTTP client (see "
+          + "docs/clients.md). Use ProviderProxy.exempt only for a request that cannot cause the "
+          + "effect, such as one for an access token."),
   UNREPORTED_EFFECT(
       "The executor reported no effect, but the provider applied one.",
       "Use ifThrown only for definite rejections by the provider. Let timeouts and connection"
@@ -62,9 +76,13 @@ enum Mistake {
           + " do nothing' and allow the handoff even if the row already exists."),
   REPEATED_EFFECT(
       "The provider applied more effects than the contract allows.",
-      "PROVIDER_KEYED requires a provider that deduplicates by key. With "
-          + "RECONCILE_BEFORE_RETRY, return notFound instead of notApplied if the provider has no "
-          + "record. Otherwise use MANUAL_RESOLUTION."),
+      "PROVIDER_KEYED requires a provider that deduplicates by key. Otherwise use "
+          + "RECONCILE_BEFORE_RETRY or MANUAL_RESOLUTION."),
+  MISSED_EFFECT(
+      "The reconciler did not find an effect that the provider had applied, so it was repeated.",
+      "Send work.providerKey() with the request, look up the same value, and return "
+          + "Evidence.applied for a match. The test's provider must list what it has received. If "
+          + "the real provider has no such lookup, use MANUAL_RESOLUTION."),
   WRONG_FINAL_STATE(
       "The job failed or was canceled, but the provider applied its effect.",
       "Report no effect only if no attempt can have sent the request."),

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * What an executor did during one attempt: its handoff, provider calls and exit. {@link
  * TestWorker#verifyFailureModes} records this in each of its scenarios. A scenario is a test case
- * that injects one fault. Not thread-safe.
+ * that injects one fault. Calls may be recorded on a proxy's thread; everything else happens on the
+ * executor's.
  */
 final class RecordedAttempt {
 
@@ -44,6 +45,9 @@ final class RecordedAttempt {
     final Phase phase;
     final boolean afterCancellation;
 
+    /** Whether a real client made the call through a {@link ProviderProxy}. */
+    boolean isHttpRequest;
+
     boolean reachedProvider;
 
     /** Whether the call caused an effect instead of being deduplicated. */
@@ -65,15 +69,16 @@ final class RecordedAttempt {
   private final WorkContext<?, ?> work;
   private final CancellationSource cancellation;
   private final List<Throwable> errors = new CopyOnWriteArrayList<>();
-  private final List<String> events = new ArrayList<>();
-  private final List<Call> calls = new ArrayList<>();
+  private final List<String> events = new CopyOnWriteArrayList<>();
+  private final List<Call> calls = new CopyOnWriteArrayList<>();
   private final List<Class<?>> mappedTypes = new ArrayList<>();
-  private Phase phase = Phase.NONE;
+  private volatile Phase phase = Phase.NONE;
   private boolean handoffStarted;
   private boolean usedFence;
   private boolean committed;
   private boolean denied;
-  private boolean crashed;
+  private boolean readWithoutLock;
+  private volatile boolean crashed;
   private @Nullable DSLContext transaction;
   private @Nullable WorkExit<?> exit;
 
@@ -196,6 +201,12 @@ final class RecordedAttempt {
     try {
       reach(FaultPoint.CALLBACK);
       T result = callback.run(transaction);
+      if (isAllowed.test(result)) {
+        for (String table : run.unlockedReads(tx)) {
+          note("read " + table + " without a lock");
+          readWithoutLock = true;
+        }
+      }
       note(isAllowed.test(result) ? "callback allowed" : "callback denied");
       denied |= !isAllowed.test(result);
       reach(FaultPoint.CALLBACK_RETURNED);
@@ -234,6 +245,10 @@ final class RecordedAttempt {
     enter(Phase.REFUSED);
   }
 
+  boolean hasReadWithoutLock() {
+    return readWithoutLock;
+  }
+
   boolean wasDenied() {
     return denied;
   }
@@ -247,9 +262,9 @@ final class RecordedAttempt {
   }
 
   /** Records the start of a provider call. */
-  Call called(UUID key) {
+  Call called(UUID key, String event) {
     requireAlive();
-    note("called the provider");
+    note(event);
     Call call = new Call(key, phase, token().isCanceled());
     calls.add(call);
     return call;

@@ -101,6 +101,8 @@ final class RecordingExecutor<P, R> implements WorkExecutor<P, R> {
     // far during an attempt, so only a pause of the test's own machine can get here that early.
     return currentRun.get().isRunning(work.workId())
         ? Evidence.unknown()
-        : definition.reconciler().orElseThrow().reconcile(work, cancellation);
+        : currentRun
+            .get()
+            .lookUp(() -> definition.reconciler().orElseThrow().reconcile(work, cancellation));
   }
 }

@@ -40,14 +40,11 @@ record ScenarioResult(
     return mistakes;
   }
 
-  /** Throws if the executor succeeded without calling the {@link FakeProvider}. */
-  void requireCall() {
+  /** Throws if the executor succeeded without calling the provider. */
+  void requireCall(ObservedProvider provider) {
     if (wasAccepted() && run.attempts().stream().allMatch(attempt -> attempt.calls().isEmpty())) {
       throw new AssertionError(
-          "The executor of "
-              + contract
-              + " has not called this FakeProvider: use its call(key) instead of the"
-              + " provider's client");
+          "The executor of " + contract + " " + provider.describeMissingCall());
     }
   }
 
@@ -106,7 +103,11 @@ record ScenarioResult(
   private void evaluate(RecordedAttempt attempt, Set<Mistake> mistakes) {
     attempt.calls().forEach(call -> evaluate(call, attempt, mistakes));
     if (hasCalledAgain(attempt.calls())) {
-      mistakes.add(Mistake.SENT_TWICE);
+      mistakes.add(
+          attempt.calls().get(0).isHttpRequest ? Mistake.CLIENT_REPEATED : Mistake.SENT_TWICE);
+    }
+    if (attempt.hasReadWithoutLock()) {
+      mistakes.add(Mistake.UNLOCKED_READ);
     }
     if (attempt.wasDenied() && hasEarlierCommittedHandoff(attempt)) {
       mistakes.add(Mistake.RETRY_DENIED);
@@ -137,7 +138,7 @@ record ScenarioResult(
       if (belongsToAnotherJob(call.key)) {
         mistakes.add(Mistake.SHARED_STATE);
       } else if (contract.providerSafety() == ProviderSafety.PROVIDER_KEYED) {
-        mistakes.add(Mistake.WRONG_KEY);
+        mistakes.add(call.isHttpRequest ? Mistake.REQUEST_WITHOUT_KEY : Mistake.WRONG_KEY);
       }
     }
   }
@@ -149,7 +150,8 @@ record ScenarioResult(
   /**
    * Whether an attempt repeated a provider call when that was not allowed. With an idempotent
    * contract, the attempt may repeat any call. With a keyed contract, it may repeat only a call
-   * that got no response.
+   * that got no response. A proxy cannot know whether its response arrived in time, so it assumes
+   * not.
    */
   private boolean hasCalledAgain(List<Call> calls) {
     return !isIdempotent()
@@ -182,12 +184,18 @@ record ScenarioResult(
         .anyMatch(attempt -> attempt.work().workId().equals(id) && attempt.hasEffect());
   }
 
+  private Mistake causeOfRepeatedEffect() {
+    if (contract.providerSafety() == ProviderSafety.RECONCILE_BEFORE_RETRY) {
+      return Mistake.MISSED_EFFECT;
+    }
+    return run.scenario().description().equals(Faults.KEY_EXPIRY)
+        ? Mistake.KEY_EXPIRED
+        : Mistake.REPEATED_EFFECT;
+  }
+
   private void evaluateFinalState(Set<Mistake> mistakes) {
     if (!isIdempotent() && effects() > 1) {
-      mistakes.add(
-          run.scenario().description().equals(Faults.KEY_EXPIRY)
-              ? Mistake.KEY_EXPIRED
-              : Mistake.REPEATED_EFFECT);
+      mistakes.add(causeOfRepeatedEffect());
     } else if (work.state() == WorkState.FAILED || work.state() == WorkState.CANCELED) {
       if (effects() > 0) {
         mistakes.add(Mistake.WRONG_FINAL_STATE);

@@ -7,7 +7,12 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jooq.DSLContext;
 
 /**
  * One execution of a {@link FaultScenario}. It injects the fault and collects the attempts.
@@ -22,10 +27,13 @@ final class ScenarioRun {
   private final List<RecordedAttempt> attempts = new ArrayList<>();
   private final Deque<RecordedAttempt> running = new ArrayDeque<>();
   private final List<Runnable> cleanups = new ArrayList<>();
+  private final AtomicInteger runningLookups = new AtomicInteger();
+  private final Set<String> exemptTables;
   private boolean injected;
 
-  ScenarioRun(FaultScenario scenario) {
+  ScenarioRun(FaultScenario scenario, Set<String> exemptTables) {
     this.scenario = scenario;
+    this.exemptTables = exemptTables;
   }
 
   FaultScenario scenario() {
@@ -60,6 +68,43 @@ final class ScenarioRun {
         .anyMatch(each -> each.work().workId().equals(work) && !each.hasCrashed());
   }
 
+  /** Runs a reconciler, whose requests belong to no attempt. */
+  <T> T lookUp(Callable<T> reconciler) throws Exception {
+    runningLookups.incrementAndGet();
+    try {
+      return reconciler.call();
+    } finally {
+      runningLookups.decrementAndGet();
+    }
+  }
+
+  /**
+   * Returns the attempt to which an HTTP request that arrives now belongs. That can be an attempt
+   * that has ended, because a client may retry on a thread of its own.
+   */
+  synchronized Optional<RecordedAttempt> sender() {
+    if (attempts.isEmpty() || runningLookups.get() > 0) {
+      return Optional.empty();
+    }
+    return Optional.of(running.isEmpty() ? attempts.get(attempts.size() - 1) : running.element());
+  }
+
+  /** Whether a provider that deduplicates would recognize the key. */
+  synchronized boolean hasEffectWithKey(UUID key) {
+    return !key.equals(DefaultFakeProvider.NO_KEY)
+        && attempts.stream()
+            .flatMap(attempt -> attempt.calls().stream())
+            .anyMatch(call -> call.causedEffect && call.key.equals(key));
+  }
+
+  /**
+   * Returns the tables that a handoff has read without a lock. Only the run without faults checks
+   * this, because the query would reveal a broken transaction before the executor could miss it.
+   */
+  List<String> unlockedReads(DSLContext tx) {
+    return scenario.equals(Faults.NONE) ? UnlockedReadsSql.tables(tx, exemptTables) : List.of();
+  }
+
   /** Keeps a completion callback's exception for the failure report. */
   synchronized void completionThrew(Throwable error) {
     if (!attempts.isEmpty()) {
@@ -89,7 +134,9 @@ final class ScenarioRun {
   /** Records a provider call, and returns the hooks that inject faults into it. */
   synchronized Behavior called(UUID key) {
     RecordedAttempt attempt = running.peek();
-    return attempt == null ? new Behavior() {} : new ObservedCall(attempt, attempt.called(key));
+    return attempt == null
+        ? new Behavior() {}
+        : new ObservedCall(attempt, attempt.called(key, "called the provider"));
   }
 
   private record ObservedCall(RecordedAttempt attempt, Call call) implements Behavior {

@@ -99,7 +99,9 @@ public interface TestWorker {
    * Tests an executor by running the request repeatedly, each time with a different fault: a
    * refused handoff, a database failure, a provider failure or a simulated crash. After each of
    * these scenarios, this method checks the provider's effects against the contract's {@link
-   * dev.handofffence.ProviderSafety}. As a side effect, it deletes all jobs from the queue.
+   * dev.handofffence.ProviderSafety}. It also reports an authorization that {@linkplain
+   * #allowUnlockedReads reads without a lock}. As a side effect, it deletes all jobs from the
+   * queue.
    *
    * @param <P> the payload type
    * @param <R> the result type
@@ -124,4 +126,56 @@ public interface TestWorker {
    * @throws IllegalStateException if no definition is registered for the contract
    */
   <P, R> void verifyFailureModes(Supplier<WorkRequest<P, R>> requests, FakeProvider<?> provider);
+
+  /**
+   * Runs {@link #verifyFailureModes(WorkRequest, FakeProvider)} with the executor's real HTTP
+   * client. After the stub has received a request, the proxy loses the response, cuts it off,
+   * {@linkplain ProviderProxy#maxDelay delays} it, or replaces it with 408, 500, 502, 503 or 504.
+   *
+   * <p>The test fails if the client then repeats the request, unless the contract is {@code
+   * IDEMPOTENT}, or is {@code PROVIDER_KEYED} and every request of the job has the same {@linkplain
+   * ProviderProxy#idempotencyKey key}. The expiry of keys and the parameters of a repeated request
+   * are checked only with a {@link FakeProvider}.
+   *
+   * <p>A reconciler's requests are forwarded without faults. The stub must answer them according to
+   * the requests that it has received.
+   *
+   * @param <P> the payload type
+   * @param <R> the result type
+   * @param request a request that succeeds when no fault is injected
+   * @param proxy the proxy whose URL the executor's client uses
+   * @throws AssertionError listing each bug found, the scenario that revealed it and the fix
+   * @throws IllegalStateException if no definition is registered for the contract, or if the stub
+   *     does not answer
+   */
+  <P, R> void verifyFailureModes(WorkRequest<P, R> request, ProviderProxy proxy);
+
+  /**
+   * Runs {@link #verifyFailureModes(WorkRequest, ProviderProxy)} with a new request per scenario.
+   * Use this if each job needs its own rows in the application's tables.
+   *
+   * @param <P> the payload type
+   * @param <R> the result type
+   * @param requests supplies requests that succeed when no fault is injected
+   * @param proxy the proxy whose URL the executor's client uses
+   * @throws AssertionError listing each bug found, the scenario that revealed it and the fix
+   * @throws IllegalStateException if no definition is registered for the contract, or if the stub
+   *     does not answer
+   */
+  <P, R> void verifyFailureModes(Supplier<WorkRequest<P, R>> requests, ProviderProxy proxy);
+
+  /**
+   * Lets authorizations read the given tables without a lock in {@link #verifyFailureModes}. By
+   * default, it reports every read in the handoff's transaction that has no locking clause, such as
+   * {@code FOR SHARE}. Exempt a table if it cannot revoke a job, or if a lock that the
+   * authorization took earlier protects it. Exemptions accumulate, and last as long as this worker.
+   *
+   * <p>The check does not see reads on another connection, a locking read that finds no row, or
+   * that {@code FOR KEY SHARE} is too weak.
+   *
+   * @param tables unquoted, case-sensitive names, such as {@code billing.currency}. A name without
+   *     a schema applies to every schema.
+   * @return this worker
+   */
+  TestWorker allowUnlockedReads(String... tables);
 }

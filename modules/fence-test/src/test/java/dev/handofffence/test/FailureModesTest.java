@@ -213,8 +213,20 @@ final class FailureModesTest {
             work -> work.handOff(tx -> true).thenSend(key -> succeeded(bank.call(key))),
             key -> Evidence.notApplied());
     assertThatThrownBy(() -> verifyFailureModes(executor.definition()))
-        .hasMessageContaining(Mistake.REPEATED_EFFECT.symptom())
+        .hasMessageContaining(Mistake.MISSED_EFFECT.symptom())
         .hasMessageContaining("the provider's response was lost");
+  }
+
+  @Test
+  @Tag("slow")
+  void reconcilerThatNeverFindsAnything_isNotToldToReturnNotFound() {
+    ReconcilingExecutor executor =
+        new ReconcilingExecutor(
+            work -> work.handOff(tx -> true).thenSend(key -> succeeded(bank.call(key))),
+            key -> Evidence.notFound());
+    assertThatThrownBy(() -> verifyFailureModes(executor.definition()))
+        .hasMessageContaining(Mistake.MISSED_EFFECT.symptom())
+        .hasMessageNotContaining("notFound");
   }
 
   @Test

@@ -1,0 +1,33 @@
+package dev.handofffence.test;
+
+import dev.handofffence.ProviderSafety;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Observes a {@link FakeProvider}, which the executor calls instead of its client. */
+record ObservedFake(DefaultFakeProvider<?> provider, StoreTime storeTime)
+    implements ObservedProvider {
+
+  @Override
+  public void observe(ScenarioRun run, Runnable action) {
+    storeTime.attach(provider);
+    provider.withBehavior(run::called, action);
+  }
+
+  @Override
+  public List<FaultScenario> scenarios(Faults faults, ScenarioResult baseline) {
+    ExceptionMappings.check(baseline.run(), provider);
+    List<FaultScenario> scenarios = new ArrayList<>(faults.aroundTheCall(baseline.run()));
+    scenarios.addAll(faults.duringTheCall(provider.ambiguousFailures()));
+    if (baseline.contract().providerSafety() == ProviderSafety.PROVIDER_KEYED
+        && provider.isKeyed()) {
+      scenarios.add(Faults.keyExpiry(storeTime, provider.keyLifetime()));
+    }
+    return scenarios;
+  }
+
+  @Override
+  public String describeMissingCall() {
+    return "has not called this FakeProvider: use its call(key) instead of the provider's client";
+  }
+}

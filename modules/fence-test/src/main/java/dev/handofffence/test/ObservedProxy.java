@@ -1,0 +1,156 @@
+package dev.handofffence.test;
+
+import com.sun.net.httpserver.HttpExchange;
+import dev.handofffence.test.FaultScenario.Expectation;
+import dev.handofffence.test.RecordedAttempt.Call;
+import dev.handofffence.test.Reply.Response;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Observes the requests that the application's real client sends through a {@link ProviderProxy}.
+ *
+ * <p>Crashes and takeovers are injected right before and after the call, which looks the same to
+ * the store as during the call. Injecting them while the client waits would race with its timeout.
+ */
+final class ObservedProxy implements ObservedProvider {
+
+  private static final System.Logger LOG = System.getLogger(ProviderProxy.class.getName());
+
+  /** The statuses that leave the effect open, and after which clients commonly retry. */
+  private static final List<Integer> AMBIGUOUS_STATUSES = List.of(503, 500, 502, 504, 408);
+
+  private final DefaultProviderProxy proxy;
+
+  /** Maps each idempotency key of this scenario to the provider key of the job that owns it. */
+  private final Map<String, UUID> owners = new HashMap<>();
+
+  /** The treatment of the current request, which a scenario's fault replaces. */
+  private Treatment treatment = Supplier::get;
+
+  private interface Treatment {
+    Reply apply(Supplier<Response> forward);
+  }
+
+  ObservedProxy(DefaultProviderProxy proxy) {
+    this.proxy = proxy;
+  }
+
+  @Override
+  public void observe(ScenarioRun run, Runnable action) {
+    proxy.withHandler((request, canHaveEffect) -> handle(run, request, canHaveEffect), action);
+    synchronized (this) { // also waits for a request that its client has abandoned
+      owners.clear();
+    }
+  }
+
+  /** Forwards one request at a time, so that a lookup cannot overtake an abandoned request. */
+  private synchronized Reply handle(ScenarioRun run, ProxiedRequest request, boolean canHaveEffect)
+      throws Exception {
+    RecordedAttempt attempt = canHaveEffect ? run.sender().orElse(null) : null;
+    if (attempt == null) {
+      return proxy.forward(request);
+    } else if (attempt.hasCrashed()) {
+      return Reply.NONE;
+    }
+    Call call = attempt.called(keyOf(request, attempt), "sent " + request);
+    call.isHttpRequest = true;
+    treatment = Supplier::get;
+    attempt.reach(FaultPoint.CALLED);
+    return treatment.apply(
+        () -> {
+          Response response = proxy.forward(request);
+          call.reachedProvider = response.status() / 100 != 4;
+          call.causedEffect = call.reachedProvider && !run.hasEffectWithKey(call.key);
+          attempt.note("the stub answered " + response.status());
+          return response;
+        });
+  }
+
+  /**
+   * Returns the provider key that a request's idempotency key stands for. The two can differ,
+   * because some providers restrict the format. A job owns the first unused key that it sends.
+   */
+  private UUID keyOf(ProxiedRequest request, RecordedAttempt attempt) {
+    String key = proxy.keyOf(request).orElse(null);
+    if (key == null) {
+      return DefaultFakeProvider.NO_KEY;
+    } else if (!owners.containsValue(attempt.work().providerKey())) {
+      owners.putIfAbsent(key, attempt.work().providerKey());
+    }
+    return owners.getOrDefault(key, DefaultFakeProvider.NO_KEY);
+  }
+
+  @Override
+  public List<FaultScenario> scenarios(Faults faults, ScenarioResult baseline) {
+    List<FaultScenario> scenarios = new ArrayList<>();
+    // Some clients retry only on a reused connection, which the run without faults has left open.
+    scenarios.add(afterEffect("the connection was closed without a response", sent -> Reply.NONE));
+    for (int status : AMBIGUOUS_STATUSES) {
+      scenarios.add(
+          afterEffect("the response was replaced with " + status, sent -> Response.error(status)));
+    }
+    scenarios.add(
+        afterEffect(
+            "the response was replaced with 503 and Retry-After",
+            sent -> ObservedProxy::inviteRetry));
+    scenarios.add(afterEffect("the response was cut off", Response::truncated));
+    scenarios.add(scenario("the request was lost", forward -> Reply.NONE));
+    scenarios.add(
+        scenario("the request got 503 without an effect", forward -> Response.error(503)));
+    scenarios.add(
+        new FaultScenario(
+            "the response was delayed", FaultPoint.CALLED, this::withhold, Expectation.ANY));
+    scenarios.addAll(faults.aroundTheCall(baseline.run()));
+    scenarios.add(faults.slowProvider(FaultPoint.RETURNED));
+    return scenarios;
+  }
+
+  private FaultScenario afterEffect(String description, Function<Response, Reply> fault) {
+    return scenario(description, forward -> fault.apply(forward.get()));
+  }
+
+  private FaultScenario scenario(String description, Treatment fault) {
+    return new FaultScenario(
+        description, FaultPoint.CALLED, attempt -> treatment = fault, Expectation.ANY);
+  }
+
+  private static void inviteRetry(HttpExchange client) throws IOException {
+    client.getResponseHeaders().set("Retry-After", "0");
+    Response.error(503).sendTo(client);
+  }
+
+  /** Withholds the response until the attempt has ended, so that the client times out. */
+  private void withhold(RecordedAttempt attempt) {
+    CountDownLatch ended = new CountDownLatch(1);
+    attempt.addCleanup(ended::countDown);
+    treatment =
+        forward -> {
+          Response response = forward.get();
+          return client -> {
+            if (!ended.await(proxy.maxDelay().toMillis(), TimeUnit.MILLISECONDS)) {
+              LOG.log(
+                  System.Logger.Level.WARNING,
+                  "The client did not time out within {0}, so a retry after a timeout would go"
+                      + " unnoticed. Shorten its timeout, or raise ProviderProxy.maxDelay.",
+                  proxy.maxDelay());
+            }
+            response.sendTo(client);
+          };
+        };
+  }
+
+  @Override
+  public String describeMissingCall() {
+    return "has sent no request through this ProviderProxy: give the proxy's url() to the client."
+        + " Exempt requests and those with a safe method, such as GET, do not count";
+  }
+}

@@ -1,0 +1,148 @@
+package dev.handofffence.test;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.Predicate;
+
+/**
+ * An HTTP proxy between your real client and your own stub of the provider, such as WireMock. It
+ * can lose, fail or delay a response after the stub has received the request, which reveals whether
+ * the client repeats requests by itself (protocol section 8). Thread-safe.
+ *
+ * <pre>{@code
+ * try (ProviderProxy bank = ProviderProxy.to(wireMock.baseUrl())) {
+ *   worker.register(Transfers.definition(bank.url()));
+ *   worker.verifyFailureModes(TRANSFER.request("order-1", 1999L), bank);
+ * }
+ * }</pre>
+ *
+ * <p>The proxy assumes that every request has an effect, unless it is {@linkplain #exempt exempt}
+ * or has a safe method, such as {@code GET}. Those requests are forwarded without faults. Methods
+ * such as {@link #dropResponse()} each schedule one fault, and these apply to successive requests.
+ *
+ * <p>The proxy accepts plain HTTP/1.1 on the loopback address. It cannot reveal a retry that only
+ * TLS, HTTP/2, a TCP reset or one of the provider's own error codes causes.
+ */
+public sealed interface ProviderProxy extends AutoCloseable permits DefaultProviderProxy {
+
+  /**
+   * Starts a proxy on a free port.
+   *
+   * @param stubUrl the stub's base URL, such as {@code http://localhost:8089}
+   * @return a running proxy, which the caller must close
+   * @throws IllegalArgumentException if this is not an HTTP or HTTPS URL, or if it has a query
+   * @throws java.io.UncheckedIOException if no port can be opened
+   */
+  static ProviderProxy to(String stubUrl) {
+    return new DefaultProviderProxy(new Stub(stubUrl));
+  }
+
+  /**
+   * Returns the base URL to give to the client instead of the stub's.
+   *
+   * @return a URL without a trailing slash
+   */
+  String url();
+
+  /**
+   * Sets where the provider expects the idempotency key of a {@code PROVIDER_KEYED} contract.
+   * Default: the header {@code Idempotency-Key}.
+   *
+   * @param key extracts the key, as in {@code request -> request.header("PayPal-Request-Id")}
+   * @return this proxy
+   */
+  ProviderProxy idempotencyKey(Function<Request, Optional<String>> key);
+
+  /**
+   * Exempts requests that cannot cause the job's effect, such as those for an access token. Each
+   * call adds to the earlier exemptions.
+   *
+   * @param requests selects the requests, as in {@code request -> request.path().equals("/token")}
+   * @return this proxy
+   */
+  ProviderProxy exempt(Predicate<Request> requests);
+
+  /**
+   * Sets how long {@link TestWorker#verifyFailureModes} withholds a response to make the client
+   * time out. The wait ends as soon as the attempt does, so a shorter timeout in the client makes
+   * the test faster. A client that is still waiting after this time gets its response, and a
+   * warning says that its timeout was not tested. Default: 70 seconds.
+   *
+   * @param delay an amount of real time that exceeds the client's timeout
+   * @return this proxy
+   * @throws IllegalArgumentException if the delay is negative
+   */
+  ProviderProxy maxDelay(Duration delay);
+
+  /** Forwards the next request, and then closes the client's connection without a response. */
+  void dropResponse();
+
+  /**
+   * Forwards the next request, and replaces the stub's response with an error.
+   *
+   * @param status the HTTP status; the body is an empty JSON object
+   * @throws IllegalArgumentException if the status is not between 400 and 599
+   */
+  void failAfter(int status);
+
+  /**
+   * Forwards the next request, and delays the stub's response.
+   *
+   * @param delay an amount of real time, which {@link TestWorker#advance} does not shorten
+   * @throws IllegalArgumentException if the delay is negative
+   */
+  void delayResponse(Duration delay);
+
+  /**
+   * Returns the requests that the proxy has received, except safe and exempt ones.
+   *
+   * @return an immutable list, in order of arrival
+   */
+  List<Request> requests();
+
+  /** Stops the proxy and closes its clients' connections. The stub keeps running. */
+  @Override
+  void close();
+
+  /** A request that the proxy has received. */
+  sealed interface Request permits ProxiedRequest {
+
+    /**
+     * Returns the method.
+     *
+     * @return a name such as {@code POST}
+     */
+    String method();
+
+    /**
+     * Returns the path as the client sent it.
+     *
+     * @return the encoded path, without the query
+     */
+    String path();
+
+    /**
+     * Returns the query as the client sent it.
+     *
+     * @return the encoded text after the question mark, if there is one
+     */
+    Optional<String> query();
+
+    /**
+     * Returns a header.
+     *
+     * @param name the name, in any case
+     * @return the first value, if there is one
+     */
+    Optional<String> header(String name);
+
+    /**
+     * Returns the body.
+     *
+     * @return the body decoded as UTF-8, or an empty string
+     */
+    String body();
+  }
+}

@@ -1,0 +1,41 @@
+package dev.handofffence.test;
+
+import java.util.List;
+import java.util.Set;
+import org.jooq.DSLContext;
+
+/** Finds the application's tables that a transaction has read without locking the rows. */
+final class UnlockedReadsSql {
+
+  private UnlockedReadsSql() {}
+
+  /**
+   * Returns the qualified names of the tables, except the exempt ones.
+   *
+   * <p>A plain read takes ACCESS SHARE on its table, whereas a locking read takes ROW SHARE and a
+   * write ROW EXCLUSIVE (PostgreSQL manual, "Table-Level Locks"). A stronger lock on the same table
+   * is no excuse, because it may come from a later update or from the check of a foreign key.
+   * Partitions are reported as their root, whose own lock is ignored because writes can take it
+   * too.
+   */
+  static List<String> tables(DSLContext tx, Set<String> exempt) {
+    return tx
+        .fetch(
+            """
+            select distinct n.nspname || '.' || root.relname, root.relname::text
+            from pg_catalog.pg_locks l
+            join pg_catalog.pg_class c on c.oid = l.relation
+            join pg_catalog.pg_class root on root.oid = coalesce(pg_partition_root(c.oid), c.oid)
+            join pg_catalog.pg_namespace n on n.oid = root.relnamespace
+            where l.pid = pg_backend_pid() and l.locktype = 'relation' and l.mode = 'AccessShareLock'
+              and c.relkind in ('r', 'm', 'f') and c.relpersistence <> 't'
+              and n.nspname not in ('durable', 'pg_catalog', 'information_schema')
+            order by 1
+            """)
+        .stream()
+        .filter(row -> !exempt.contains(row.get(1, String.class)))
+        .map(row -> row.get(0, String.class))
+        .filter(table -> !exempt.contains(table))
+        .toList();
+  }
+}
