@@ -916,6 +916,20 @@
       </build>
     </profile>
 
+    <!-- mvn -Pclients -pl internal/client-tests -am: runs only the tests of docs/clients.md, with the vendors' SDKs. -->
+    <profile>
+      <id>clients</id>
+      <modules>
+        <module>internal/client-tests</module>
+      </modules>
+      <properties>
+        <skipTests>true</skipTests>
+      </properties>
+      <build>
+        <defaultGoal>test</defaultGoal>
+      </build>
+    </profile>
+
     <!-- NullAway's JSpecify mode needs a newer javac than 17. The pinned formatter does not run on JDK 25. -->
     <profile>
       <id>jdk25</id>

@@ -63,6 +63,7 @@ jobs:
           - -Psoak -pl modules/fence-test -am -Dtest=LedgerSoak -Dsoak.histories=50000
           - -Psoak -pl modules/fence-test -am -Dtest=MutationSoak
           - -Pcitus -pl consumer-it -am
+          - -Pclients -pl internal/client-tests -am
     steps:
       - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
       - uses: ./.github/actions/setup

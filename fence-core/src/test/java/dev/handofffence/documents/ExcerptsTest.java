@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -36,6 +37,19 @@ class ExcerptsTest {
 
     assertThat(excerpts).isNotEmpty();
     assertThat(normalize(Files.readString(source))).contains(excerpts);
+  }
+
+  @Test
+  void clientRecipes_areTheTestedCode() throws IOException {
+    Path sources =
+        Page.REPOSITORY.resolve("internal/client-tests/src/test/java/dev/handofffence/clients");
+    List<Block> recipes = Page.of(Page.REPOSITORY.resolve("docs/clients.md")).blocks("java");
+
+    assertThat(recipes).isNotEmpty();
+    for (Block recipe : recipes) {
+      assertThat(normalize(Files.readString(sources.resolve(recipe.file()))))
+          .contains(normalize(recipe.text()));
+    }
   }
 
   private static String normalize(String code) {

@@ -1,0 +1,43 @@
+package dev.handofffence.clients;
+
+import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
+import static dev.handofffence.WorkExit.pending;
+import static dev.handofffence.WorkExit.reconcile;
+import static dev.handofffence.WorkExit.rejected;
+import static dev.handofffence.WorkExit.succeeded;
+
+import com.adyen.model.RequestOptions;
+import com.adyen.model.checkout.PaymentRequest;
+import com.adyen.service.checkout.PaymentsApi;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
+import java.time.Duration;
+import java.util.function.Function;
+
+/** A recipe of docs/clients.md. */
+final class AdyenRecipe {
+
+  static final WorkContract<String, String> PAYMENT =
+      WorkContract.of("payment", String.class, String.class, PROVIDER_KEYED)
+          .idempotencyWindow(Duration.ofDays(7));
+
+  static WorkDefinition<String, String> pay(
+      PaymentsApi adyen, Function<String, PaymentRequest> toRequest) {
+    return WorkDefinition.of(PAYMENT)
+        .alwaysAuthorized()
+        .send(
+            work -> {
+              var options = new RequestOptions().idempotencyKey(work.providerKey().toString());
+              var payment = adyen.payments(toRequest.apply(work.payload()), options);
+              String id = payment.getPspReference();
+              return switch (payment.getResultCode()) {
+                case AUTHORISED -> succeeded(id, id);
+                case REFUSED -> rejected("refused", id);
+                case PENDING, RECEIVED -> pending(id, Duration.ofDays(14));
+                default -> reconcile("unexpected_result");
+              };
+            });
+  }
+
+  private AdyenRecipe() {}
+}

@@ -1,0 +1,38 @@
+package dev.handofffence.clients;
+
+import static dev.handofffence.WorkExit.ofHttpError;
+import static dev.handofffence.WorkExit.succeeded;
+import static dev.handofffence.clients.StubbedProviders.CONTRACT;
+
+import dev.handofffence.WorkDefinition;
+import java.time.Duration;
+import software.amazon.awssdk.awscore.exception.AwsServiceException;
+import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
+import software.amazon.awssdk.core.client.config.ClientOverrideConfiguration;
+import software.amazon.awssdk.services.sns.SnsClient;
+
+/** A recipe of docs/clients.md. */
+final class AwsRecipe {
+
+  static ClientOverrideConfiguration sendOnce(Duration timeout) {
+    return ClientOverrideConfiguration.builder()
+        .retryStrategy(AwsRetryStrategy.doNotRetry())
+        .apiCallAttemptTimeout(timeout)
+        .build();
+  }
+
+  static WorkDefinition<String, String> text(SnsClient sns) {
+    return WorkDefinition.of(CONTRACT)
+        .alwaysAuthorized()
+        .send(
+            work ->
+                succeeded(
+                    sns.publish(sms -> sms.phoneNumber(work.payload()).message("Shipped"))
+                        .messageId()))
+        .ifThrown(
+            AwsServiceException.class,
+            e -> ofHttpError(e.isThrottlingException() ? 429 : e.statusCode(), null));
+  }
+
+  private AwsRecipe() {}
+}

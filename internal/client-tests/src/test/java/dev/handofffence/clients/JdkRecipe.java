@@ -1,0 +1,37 @@
+package dev.handofffence.clients;
+
+import static dev.handofffence.WorkExit.ofHttpError;
+import static dev.handofffence.WorkExit.succeeded;
+import static dev.handofffence.clients.StubbedProviders.CONTRACT;
+
+import dev.handofffence.WorkDefinition;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
+
+/** A recipe of docs/clients.md. */
+final class JdkRecipe {
+
+  static WorkDefinition<String, String> transfer(String url, Duration timeout) {
+    HttpClient http = HttpClient.newHttpClient();
+    return WorkDefinition.of(CONTRACT)
+        .alwaysAuthorized()
+        .send(
+            work -> {
+              var request =
+                  HttpRequest.newBuilder(URI.create(url + "/transfers"))
+                      .timeout(timeout)
+                      .POST(BodyPublishers.ofString(work.payload()))
+                      .build();
+              var response = http.send(request, BodyHandlers.ofString());
+              return response.statusCode() == 200
+                  ? succeeded(response.body())
+                  : ofHttpError(response.statusCode(), null);
+            });
+  }
+
+  private JdkRecipe() {}
+}

@@ -1,0 +1,62 @@
+package dev.handofffence.clients;
+
+import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
+import static dev.handofffence.WorkExit.ofHttpError;
+import static dev.handofffence.WorkExit.pending;
+import static dev.handofffence.WorkExit.reconcile;
+import static dev.handofffence.WorkExit.rejected;
+import static dev.handofffence.WorkExit.succeeded;
+
+import com.paypal.sdk.PaypalServerSdkClient;
+import com.paypal.sdk.exceptions.ApiException;
+import com.paypal.sdk.models.CaptureOrderInput;
+import dev.handofffence.SendCheck;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
+import dev.handofffence.okhttp.SendChecks;
+import java.time.Duration;
+import okhttp3.OkHttpClient;
+
+/** A recipe of docs/clients.md. */
+final class PayPalRecipe {
+
+  static final WorkContract<String, String> CAPTURE =
+      WorkContract.of("capture", String.class, String.class, PROVIDER_KEYED)
+          .idempotencyWindow(Duration.ofHours(6));
+
+  static PaypalServerSdkClient client(
+      PaypalServerSdkClient.Builder paypal, OkHttpClient.Builder http) {
+    http.addInterceptor(
+        chain ->
+            chain.request().url().encodedPath().equals("/v1/oauth2/token")
+                ? SendCheck.exempt(() -> chain.proceed(chain.request()))
+                : chain.proceed(chain.request()));
+    return paypal
+        .httpClientConfig(config -> config.httpClientInstance(SendChecks.install(http).build()))
+        .build();
+  }
+
+  static WorkDefinition<String, String> capture(PaypalServerSdkClient paypal) {
+    return WorkDefinition.of(CAPTURE)
+        .alwaysAuthorized()
+        .send(
+            work -> {
+              var input =
+                  new CaptureOrderInput.Builder(work.payload(), "application/json")
+                      .paypalRequestId(work.providerKey().toString())
+                      .prefer("return=representation")
+                      .build();
+              var order = paypal.getOrdersController().captureOrder(input).getResult();
+              var capture = order.getPurchaseUnits().get(0).getPayments().getCaptures().get(0);
+              return switch (capture.getStatus()) {
+                case COMPLETED -> succeeded(capture.getId(), capture.getId());
+                case DECLINED -> rejected("declined", capture.getId());
+                case PENDING -> pending(capture.getId(), Duration.ofDays(14));
+                default -> reconcile("unexpected_status");
+              };
+            })
+        .ifThrown(ApiException.class, e -> ofHttpError(e.getResponseCode(), null));
+  }
+
+  private PayPalRecipe() {}
+}

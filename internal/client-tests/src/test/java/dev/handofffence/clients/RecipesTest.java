@@ -1,0 +1,158 @@
+package dev.handofffence.clients;
+
+import static com.github.tomakehurst.wiremock.client.WireMock.anyUrl;
+import static com.github.tomakehurst.wiremock.client.WireMock.okXml;
+import static com.github.tomakehurst.wiremock.client.WireMock.post;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.adyen.model.checkout.PaymentRequest;
+import com.github.tomakehurst.wiremock.client.ResponseDefinitionBuilder;
+import dev.handofffence.Effect;
+import dev.handofffence.Work;
+import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkState;
+import dev.handofffence.test.FenceTest;
+import dev.handofffence.test.ProviderProxy;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import software.amazon.awssdk.services.sesv2.SesV2Client;
+import software.amazon.awssdk.services.sns.SnsClient;
+
+/** Runs each recipe of docs/clients.md through the test kit, and checks how it maps answers. */
+@FenceTest(migrations = {})
+final class RecipesTest extends StubbedProviders {
+
+  static {
+    // Early enough, because each test class has its own JVM.
+    System.setProperty("sun.net.http.retryPost", "false");
+  }
+
+  @Test
+  void jdkClient_isSafe() {
+    try (ProviderProxy bank = ProviderProxy.to(wireMock.baseUrl())) {
+      worker.register(JdkRecipe.transfer(bank.url(), Duration.ofSeconds(10)));
+      worker.verifyFailureModes(CONTRACT.request("order-1", "{}"), bank);
+    }
+    assertMapsErrors(JdkRecipe.transfer(proxy.url(), TIMEOUT));
+  }
+
+  @Test
+  void restClient_isSafe() {
+    var job = transfer(RestClientRecipe.client(proxy.url(), TIMEOUT));
+    verify(job);
+    assertMapsErrors(job);
+    assertChecked(job);
+  }
+
+  @Test
+  void webClient_isSafe() {
+    var job = WebClientRecipe.transfer(WebClientRecipe.client(proxy.url(), TIMEOUT));
+    verify(job);
+    assertMapsErrors(job);
+  }
+
+  @Test
+  void feign_isSafe() {
+    var job = FeignRecipe.transfer(FeignRecipe.client(proxy.url(), TIMEOUT));
+    verify(job);
+    assertMapsErrors(job);
+    assertChecked(job);
+  }
+
+  @Test
+  void twilio_isSafe() {
+    var job = text(TwilioRecipe.client("AC1", "token"));
+    verify(job);
+    assertMapsErrors(job);
+    assertChecked(job);
+  }
+
+  @Test
+  void sns_isSafe() {
+    try (SnsClient sns =
+        aws(SnsClient.builder()).overrideConfiguration(AwsRecipe.sendOnce(TIMEOUT)).build()) {
+      var job = AwsRecipe.text(sns);
+      verify(job);
+      assertMapsErrors(job);
+      var throttling =
+          okXml("<ErrorResponse><Error><Code>Throttling</Code></Error></ErrorResponse>");
+      assertThat(run(job, throttling.withStatus(400)).code()).contains("http_429");
+    }
+  }
+
+  @Test
+  void ses_isSafe() {
+    try (SesV2Client ses =
+        aws(SesV2Client.builder()).overrideConfiguration(AwsRecipe.sendOnce(TIMEOUT)).build()) {
+      verify(email(ses));
+    }
+  }
+
+  @Test
+  void adyen_isSafe() {
+    var job = AdyenRecipe.pay(adyenApi(), order -> new PaymentRequest().reference(order));
+    verify(job);
+    assertThat(run(job, adyenPayment("Refused")).state()).isEqualTo(WorkState.FAILED);
+    assertThat(run(job, adyenPayment("Received")).state()).isEqualTo(WorkState.PENDING);
+    assertThat(run(job, adyenPayment("PartiallyAuthorised")).effect()).isEqualTo(Effect.UNKNOWN);
+    proxy.failAfter(503);
+    assertThat(run(job, error(422)).effect()).isEqualTo(Effect.UNKNOWN);
+  }
+
+  @Test
+  void braintree_isSafe() {
+    var job = BraintreeRecipe.sell(braintreeGateway(), StubbedProviders::sale);
+    verify(job);
+    assertThat(run(job, braintreeError("")).code()).contains("invalid");
+    assertThat(run(job, braintreeError(braintreeSale("processor_declined"))).code())
+        .contains("declined");
+    assertThat(run(job, braintreeError(braintreeSale("failed"))).effect())
+        .isEqualTo(Effect.UNKNOWN);
+  }
+
+  @Test
+  void paypal_isSafe() {
+    proxy.idempotencyKey(request -> request.header("PayPal-Request-Id"));
+    proxy.exempt(request -> request.path().equals("/v1/oauth2/token"));
+    var job = PayPalRecipe.capture(PayPalRecipe.client(paypalBuilder(), redirectedOkHttp()));
+    verify(job);
+    assertThat(run(job, paypalCapture("DECLINED")).state()).isEqualTo(WorkState.FAILED);
+    assertThat(run(job, paypalCapture("PENDING")).state()).isEqualTo(WorkState.PENDING);
+    proxy.dropResponse();
+    assertThat(run(job, error(422)).effect()).isEqualTo(Effect.UNKNOWN);
+    assertMapsErrors(job);
+    assertChecked(job);
+  }
+
+  private void assertMapsErrors(WorkDefinition<String, String> job) {
+    assertThat(run(job, error(422)).state()).isEqualTo(WorkState.FAILED);
+    assertThat(run(job, error(429).withHeader("Retry-After", "30")).code()).contains("http_429");
+    assertThat(run(job, error(500)).effect()).isEqualTo(Effect.UNKNOWN);
+  }
+
+  /** Only a checked client knows that a failure to connect had no effect. */
+  private void assertChecked(WorkDefinition<String, String> job) {
+    proxy.close();
+    assertThat(run(job, error(500)).code()).contains("not_sent");
+  }
+
+  private Work<String, String> run(
+      WorkDefinition<String, String> job, ResponseDefinitionBuilder answer) {
+    wireMock.stubFor(post(anyUrl()).willReturn(answer));
+    worker.reset();
+    return worker.register(job).run(job.contract().request("order-2", "42"));
+  }
+
+  private static ResponseDefinitionBuilder error(int status) {
+    return json("{'status':" + status + ",'code':1,'name':'E','debug_id':'d','message':'no'}")
+        .withStatus(status);
+  }
+
+  private static ResponseDefinitionBuilder braintreeError(String sale) {
+    return okXml(
+            "<api-error-response><errors><errors type='array'/></errors><params/>"
+                + sale
+                + "</api-error-response>")
+        .withStatus(422);
+  }
+}

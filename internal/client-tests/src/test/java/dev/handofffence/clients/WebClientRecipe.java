@@ -1,0 +1,41 @@
+package dev.handofffence.clients;
+
+import static dev.handofffence.WorkExit.ofHttpError;
+import static dev.handofffence.WorkExit.succeeded;
+import static dev.handofffence.clients.StubbedProviders.CONTRACT;
+
+import dev.handofffence.WorkDefinition;
+import java.time.Duration;
+import org.springframework.http.client.reactive.ReactorClientHttpConnector;
+import org.springframework.web.reactive.function.client.WebClient;
+import reactor.netty.http.client.HttpClient;
+
+/** A recipe of docs/clients.md. */
+final class WebClientRecipe {
+
+  static WebClient client(String url, Duration timeout) {
+    var http = HttpClient.create().disableRetry(true).responseTimeout(timeout);
+    return WebClient.builder()
+        .baseUrl(url)
+        .clientConnector(new ReactorClientHttpConnector(http))
+        .build();
+  }
+
+  static WorkDefinition<String, String> transfer(WebClient bank) {
+    return WorkDefinition.of(CONTRACT)
+        .alwaysAuthorized()
+        .send(
+            work -> {
+              var response =
+                  bank.post()
+                      .uri("/transfers")
+                      .bodyValue(work.payload())
+                      .exchangeToMono(each -> each.toEntity(String.class))
+                      .block();
+              int status = response.getStatusCode().value();
+              return status == 200 ? succeeded(response.getBody()) : ofHttpError(status, null);
+            });
+  }
+
+  private WebClientRecipe() {}
+}
