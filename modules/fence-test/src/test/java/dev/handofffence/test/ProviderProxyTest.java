@@ -154,7 +154,7 @@ final class ProviderProxyTest {
 
   @ParameterizedTest
   @ValueSource(ints = {408, 500, 502, 503, 504})
-  @Tag("scale")
+  @Tag("nightly")
   void retryAfterOneStatus_isDetected(int status) {
     assertReported(
         job(
@@ -200,7 +200,7 @@ final class ProviderProxyTest {
   }
 
   @Test
-  @Tag("scale")
+  @Tag("nightly")
   void retryOfAnIdempotentJob_passes() {
     verify(job(IDEMPOTENT, work -> retrying(() -> send(transfer("a")))));
   }
@@ -213,7 +213,7 @@ final class ProviderProxyTest {
   }
 
   @Test
-  @Tag("scale")
+  @Tag("nightly")
   void keyThatTheClientGeneratesForEachCall_isDetected() {
     assertReported(
         job(PROVIDER_KEYED, work -> exitOf(send(keyed(UUID.randomUUID())))),
@@ -221,7 +221,7 @@ final class ProviderProxyTest {
   }
 
   @Test
-  @Tag("scale")
+  @Tag("nightly")
   void constantKeyAndWrongMappings_areDetected() {
     assertReported(
         job(PROVIDER_KEYED, work -> succeeded(send(keyed("constant")).body()))
