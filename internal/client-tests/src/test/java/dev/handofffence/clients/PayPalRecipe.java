@@ -25,14 +25,15 @@ final class PayPalRecipe {
           .idempotencyWindow(Duration.ofHours(6));
 
   static PaypalServerSdkClient client(
-      PaypalServerSdkClient.Builder paypal, OkHttpClient.Builder http) {
+      PaypalServerSdkClient.Builder paypal, OkHttpClient.Builder http, Duration timeout) {
     http.addInterceptor(
         chain ->
             chain.request().url().encodedPath().equals("/v1/oauth2/token")
                 ? SendCheck.exempt(() -> chain.proceed(chain.request()))
                 : chain.proceed(chain.request()));
+    OkHttpClient checked = SendChecks.install(http).build();
     return paypal
-        .httpClientConfig(config -> config.httpClientInstance(SendChecks.install(http).build()))
+        .httpClientConfig(config -> config.httpClientInstance(checked).timeout(timeout.toSeconds()))
         .build();
   }
 

@@ -14,6 +14,11 @@ import dev.handofffence.WorkState;
 import dev.handofffence.test.FenceTest;
 import dev.handofffence.test.ProviderProxy;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.logging.Logger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import software.amazon.awssdk.services.sesv2.SesV2Client;
 import software.amazon.awssdk.services.sns.SnsClient;
@@ -25,6 +30,21 @@ final class RecipesTest extends StubbedProviders {
   static {
     // Early enough, because each test class has its own JVM.
     System.setProperty("sun.net.http.retryPost", "false");
+  }
+
+  private final Logger log = Logger.getLogger(ProviderProxy.class.getName());
+  private final List<String> warnings = new CopyOnWriteArrayList<>();
+
+  @BeforeEach
+  void recordWarnings() {
+    log.setFilter(warning -> warnings.add(warning.getMessage()));
+  }
+
+  /** The proxy warns about a client whose timeout it could not test. */
+  @AfterEach
+  void requireNoWarnings() {
+    log.setFilter(null);
+    assertThat(warnings).isEmpty();
   }
 
   @Test
@@ -114,7 +134,8 @@ final class RecipesTest extends StubbedProviders {
   void paypal_isSafe() {
     proxy.idempotencyKey(request -> request.header("PayPal-Request-Id"));
     proxy.exempt(request -> request.path().equals("/v1/oauth2/token"));
-    var job = PayPalRecipe.capture(PayPalRecipe.client(paypalBuilder(), redirectedOkHttp()));
+    var job =
+        PayPalRecipe.capture(PayPalRecipe.client(paypalBuilder(), redirectedOkHttp(), TIMEOUT));
     verify(job);
     assertThat(run(job, paypalCapture("DECLINED")).state()).isEqualTo(WorkState.FAILED);
     assertThat(run(job, paypalCapture("PENDING")).state()).isEqualTo(WorkState.PENDING);

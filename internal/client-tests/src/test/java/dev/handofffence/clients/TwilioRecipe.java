@@ -6,20 +6,26 @@ import static dev.handofffence.WorkExit.succeeded;
 import static dev.handofffence.clients.StubbedProviders.CONTRACT;
 
 import com.twilio.exception.ApiException;
+import com.twilio.http.HttpClient;
 import com.twilio.http.NetworkHttpClient;
 import com.twilio.http.TwilioRestClient;
 import com.twilio.rest.api.v2010.account.Message;
 import com.twilio.type.PhoneNumber;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.httpclient5.SendChecks;
+import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManagerBuilder;
 
 /** A recipe of docs/clients.md. */
 final class TwilioRecipe {
 
   static TwilioRestClient client(String accountSid, String token) {
-    return new TwilioRestClient.Builder(accountSid, token)
-        .httpClient(new NetworkHttpClient(SendChecks.builder()))
-        .build();
+    var pool =
+        PoolingHttpClientConnectionManagerBuilder.create()
+            .setDefaultSocketConfig(HttpClient.DEFAULT_SOCKET_CONFIG)
+            .setMaxConnPerRoute(25)
+            .build();
+    var http = new NetworkHttpClient(SendChecks.builder().setConnectionManager(pool));
+    return new TwilioRestClient.Builder(accountSid, token).httpClient(http).build();
   }
 
   static WorkDefinition<String, String> text(TwilioRestClient twilio, PhoneNumber from) {
