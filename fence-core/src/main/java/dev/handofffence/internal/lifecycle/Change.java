@@ -10,6 +10,7 @@ import dev.handofffence.operator.WorkConflict;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -53,7 +54,8 @@ public final class Change {
    * What a settlement report has found out about the job.
    *
    * @param resolves whether the effect was unknown, and is now known
-   * @param contradictions the kinds of all conflicts among the job's facts, new or not
+   * @param contradictions the kinds of all conflicts, new or not, except a reversal that an
+   *     operator has decided and the report does not question
    */
   public record Settlement(boolean resolves, Set<WorkConflict.Kind> contradictions) {}
 
@@ -74,8 +76,8 @@ public final class Change {
   Callback callback = Callback.KEEP;
   @Nullable Settlement settlement;
 
-  /** Whether a settlement report lists the success that another one lacked. */
-  boolean withdrawsMissingEffect;
+  /** The kinds of conflict whose cause is gone. */
+  final Set<WorkConflict.Kind> closedConflicts = EnumSet.noneOf(WorkConflict.Kind.class);
 
   /** Whether the job has an open request that a key or an idempotent effect protects. */
   boolean repeatsSafely;

@@ -103,9 +103,9 @@ final class JobSql {
           .set(CONFLICT.ENTRY, part -> part.value.entry())
           .set(CONFLICT.KIND, part -> Enums.text(part.value.kind()));
 
-  private static final BoundRowsSql<Change> WITHDRAWN_CONFLICTS =
-      rowsOf(CONFLICT, Function.<Change>identity())
-          .set(CONFLICT.KIND, change -> Enums.text(WorkConflict.Kind.MISSING_EFFECT));
+  private static final BoundRowsSql<Part<WorkConflict.Kind>> CLOSED_CONFLICTS =
+      JobSql.<WorkConflict.Kind>partsOf(CONFLICT)
+          .set(CONFLICT.KIND, part -> Enums.text(part.value));
   private static final BoundRowsSql<Part<JobKey>> MATCHED =
       new BoundRowsSql<Part<JobKey>>(UNMATCHED_OUTCOME)
           .set(UNMATCHED_OUTCOME.SCOPE_KEY, part -> part.value.scopeKey())
@@ -155,7 +155,7 @@ final class JobSql {
       script(CONFLICTS.insert(isAccepted(CONFLICTS, CONFLICT)).onConflictDoNothing());
 
   private static final Script DELETE_CONFLICTS =
-      script(WITHDRAWN_CONFLICTS.delete(isAccepted(WITHDRAWN_CONFLICTS, CONFLICT)));
+      script(CLOSED_CONFLICTS.delete(isAccepted(CLOSED_CONFLICTS, CONFLICT)));
   private static final Script DELETE_MATCHED = script(MATCHED.delete(isAccepted(MATCHED, WORK)));
   private static final Script INSERT_EVENTS = script(EVENTS.insert(isAccepted(EVENTS, WORK_EVENT)));
   private static final Script INSERT_CALLBACKS =
@@ -209,7 +209,7 @@ final class JobSql {
     add(trip, INSERT_PERMITS, NEW_PERMITS, parts(changes, c -> listOf(c.createdPermit)));
     add(trip, INSERT_OUTCOMES, OUTCOMES, parts(changes, change -> change.facts));
     add(trip, INSERT_CONFLICTS, CONFLICTS, parts(changes, change -> change.conflicts));
-    add(trip, DELETE_CONFLICTS, WITHDRAWN_CONFLICTS, only(changes, c -> c.withdrawsMissingEffect));
+    add(trip, DELETE_CONFLICTS, CLOSED_CONFLICTS, parts(changes, c -> c.closedConflicts));
     add(trip, DELETE_MATCHED, MATCHED, parts(changes, c -> c.job.facts.unmatched().keySet()));
     add(trip, INSERT_EVENTS, EVENTS, parts(changes, change -> change.events));
     add(
