@@ -8,11 +8,9 @@ import static dev.handofffence.internal.lifecycle.Instants.latest;
 import static dev.handofffence.internal.lifecycle.Instants.reaches;
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
-import static java.util.stream.Collectors.toSet;
 
 import dev.handofffence.Effect;
 import dev.handofffence.Problem;
-import dev.handofffence.internal.lifecycle.Conflicts.Conflict;
 import dev.handofffence.operator.WorkConflict;
 import java.time.Duration;
 import java.time.Instant;
@@ -221,7 +219,7 @@ public sealed interface Cause {
       to.change.settlement =
           new Change.Settlement(
               to.before.effect() == Effect.UNKNOWN && to.ledger.effect() != Effect.UNKNOWN,
-              to.contradictions().stream().map(Conflict::kind).collect(toSet()));
+              OverruledLines.check(to, lines));
     }
   }
 

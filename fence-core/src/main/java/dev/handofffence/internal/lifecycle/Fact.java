@@ -54,7 +54,8 @@ public record Fact(
      */
     REPLAYED,
     /**
-     * A settlement report lists a success that was already known. It says nothing about the effect.
+     * A settlement report lists an outcome that was already known. It says nothing about the
+     * effect.
      */
     LISTED,
     /**
