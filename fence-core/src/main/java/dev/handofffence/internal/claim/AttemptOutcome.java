@@ -29,7 +29,7 @@ public record AttemptOutcome(
   }
 
   JobKey job() {
-    return new JobKey(claim().scopeKey(), claim().workId(), reference);
+    return JobKey.of(claim().scopeKey(), claim().workId()).naming(reference);
   }
 
   Cause.Ended toCause(boolean isOfActiveEpoch) {

@@ -30,7 +30,7 @@ public record Addressee(
     }
     return ids.isEmpty()
         ? Optional.empty()
-        : Jobs.lock(transaction, new JobKey(scopeKey, ids.get(0), reference));
+        : Jobs.lock(transaction, JobKey.of(scopeKey, ids.get(0)).naming(reference));
   }
 
   /**

@@ -59,9 +59,13 @@ final class JobReadSql {
       ArrayColumn.of("job", "scope_key", SQLDataType.BIGINT, JobKey::scopeKey);
   private static final ArrayColumn<JobKey, UUID> WORK_ID =
       ArrayColumn.of("job", "work_id", SQLDataType.UUID, JobKey::workId);
-  private static final ArrayColumn<JobKey, String> REFERENCE =
-      ArrayColumn.of("job", "reference", SQLDataType.CLOB, JobKey::reference);
-  static final ArrayTable<JobKey> KEYS = new ArrayTable<>(List.of(SCOPE_KEY, WORK_ID, REFERENCE));
+
+  /** One per line. A reference has only printable characters. */
+  private static final ArrayColumn<JobKey, String> REFERENCES =
+      ArrayColumn.of(
+          "job", "operations", SQLDataType.CLOB, job -> String.join("\n", job.references()));
+
+  static final ArrayTable<JobKey> KEYS = new ArrayTable<>(List.of(SCOPE_KEY, WORK_ID, REFERENCES));
 
   private static final Field<UUID> ID = WORK_ID.field().as("job_id");
 
@@ -234,7 +238,9 @@ final class JobReadSql {
                     .from(fact)
                     .where(isOfContract)
                     .and(fact.PROVIDER_KEY.isNull())
-                    .and(fact.REFERENCE.eq(REFERENCE.field())))
+                    .and(
+                        "{0} = any (pg_catalog.string_to_array({1}, pg_catalog.chr(10)))",
+                        fact.REFERENCE, REFERENCES.field()))
             .offset(inline(0))
             .asTable("facts");
     return select(facts.fields()).from(WORK, lateral(facts)).where(isJob(WORK));

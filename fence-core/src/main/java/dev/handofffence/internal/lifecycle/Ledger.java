@@ -209,7 +209,7 @@ final class Ledger {
 
   private Standing standing(Fact success, Operation operation) {
     if (success.source() == Source.OPERATOR
-        && rejections().noneMatch(rejection -> rejection.revision() > success.revision())) {
+        && rejections().noneMatch(rejection -> rejection.revision() >= success.revision())) {
       return Standing.CONFIRMED; // the operator knew of every rejection
     }
     return operation.reference() == null

@@ -116,10 +116,8 @@ public final class MatchSql {
     return results.of(POSTPONE).stream()
         .map(
             row ->
-                new JobKey(
-                    row.get(JOBS_OF_OUTCOME.JOB_SCOPE_KEY),
-                    row.get(JOBS_OF_OUTCOME.JOB_ID),
-                    row.get(UNMATCHED_OUTCOME.REFERENCE)))
+                JobKey.of(row.get(JOBS_OF_OUTCOME.JOB_SCOPE_KEY), row.get(JOBS_OF_OUTCOME.JOB_ID))
+                    .naming(row.get(UNMATCHED_OUTCOME.REFERENCE)))
         .distinct()
         .toList();
   }

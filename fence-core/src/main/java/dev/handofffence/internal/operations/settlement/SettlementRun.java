@@ -248,8 +248,8 @@ final class SettlementRun {
       }
     }
     // Facts that have been waiting under the same reference belong to the job as well.
-    String reference = lines.stream().map(SettlementLine::reference).findFirst().orElse(null);
-    return new Target(new JobKey(job.scopeKey(), job.workId(), reference), lines, isExpected);
+    List<String> references = lines.stream().map(SettlementLine::reference).toList();
+    return new Target(job.naming(references), lines, isExpected);
   }
 
   private void check(String scope, List<Target> targets) {
