@@ -431,7 +431,9 @@ BEGIN
               WHERE w.scope_key = scope AND w.work_id = job)
             THEN 'the job was sent twice, and its follow-up lookup is pending'
         WHEN EXISTS (SELECT FROM durable.conflict c WHERE c.scope_key = scope AND c.work_id = job)
-            THEN 'a conflict is not acknowledged' END;
+            THEN CASE (SELECT w.effect FROM durable.work w WHERE w.scope_key = scope AND w.work_id = job)
+                     WHEN 'unknown' THEN 'the effect is disputed, so the job must be resolved first'
+                     ELSE 'a conflict is still open' END END;
     IF refusal IS NULL AND NOT is_erased THEN
         DELETE FROM durable.operator_command c WHERE (c.scope_key = scope) IS TRUE AND c.work_id = job;
         PERFORM durable.purge_jobs(scope, ARRAY [job], false);
@@ -487,7 +489,7 @@ BEGIN
                            AND (w.scope_key = scope AND durable.awaits_follow_up(w.follow_up_at)) IS TRUE)
                 THEN 'a job was sent twice, and its follow-up lookup is pending'
             WHEN EXISTS (SELECT FROM durable.conflict c WHERE c.scope_key = scope)
-                THEN 'a conflict is not acknowledged' END;
+                THEN 'a conflict is still open; resolve its job if the effect is disputed, or else acknowledge it' END;
     END IF;
     IF refusal IS NOT NULL THEN
         RETURN NEXT;

@@ -72,7 +72,7 @@ COMMENT ON COLUMN durable.unmatched_outcome.check_at IS
     'When a worker next looks for the job. Null once the fact is acknowledged.';
 
 CREATE INDEX unmatched_outcome_check_at_idx ON durable.unmatched_outcome (check_at) WHERE check_at IS NOT NULL;
-CREATE INDEX unmatched_outcome_open_idx ON durable.unmatched_outcome (recorded_at) WHERE acknowledged_at IS NULL;
+CREATE INDEX unmatched_outcome_open_idx ON durable.unmatched_outcome (recorded_at, id) WHERE acknowledged_at IS NULL;
 CREATE INDEX unmatched_outcome_acknowledged_idx ON durable.unmatched_outcome (acknowledged_at)
     WHERE acknowledged_at IS NOT NULL;
 
@@ -95,17 +95,18 @@ COMMENT ON VIEW durable.due_unmatched_outcome IS
 
 CREATE TABLE durable.conflict
 (
-    scope_key bigint  NOT NULL,
-    entry     integer NOT NULL,
-    work_id   uuid    NOT NULL,
-    kind      text    NOT NULL,
+    recorded_at timestamptz NOT NULL DEFAULT pg_catalog.clock_timestamp(),
+    scope_key   bigint      NOT NULL,
+    entry       integer     NOT NULL,
+    work_id     uuid        NOT NULL,
+    kind        text        NOT NULL,
     CONSTRAINT conflict_pk PRIMARY KEY (scope_key, work_id, entry, kind),
     CONSTRAINT conflict_outcome_fk FOREIGN KEY (scope_key, work_id, entry) REFERENCES durable.outcome ON DELETE CASCADE
 );
 
 COMMENT ON TABLE durable.conflict IS
     'Outcomes that contradict the record of their job. '
-    'Acknowledging deletes the row; the outcome and the history remain.';
+    'Closing a conflict deletes the row; the outcome and the history remain.';
 
 DO
 $$
@@ -152,7 +153,7 @@ $$
 $$;
 
 CREATE VIEW durable.open_conflict AS
-SELECT scope_key, work_id, entry, kind
+SELECT scope_key, work_id, entry, kind, recorded_at
 FROM durable.conflict c
 WHERE (SELECT s.moved_at FROM durable.scope s WHERE s.scope_key = c.scope_key) IS NULL;
 

@@ -90,7 +90,7 @@ groups:
           severity: page
         annotations:
           summary: "{{ $value }} outcomes of {{ $labels.contract }} contradict the record: {{ $labels.kind }}"
-          description: "Run fence conflicts list, correct the effect at the provider, then acknowledge the conflict."
+          description: "Run fence conflicts list and check the provider. Resolve each job whose effect is unknown, and acknowledge the other conflicts."
       - alert: FenceWorkerUnhealthy
         expr: fence_worker_healthy < 1
         for: 1m

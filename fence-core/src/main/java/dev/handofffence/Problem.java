@@ -123,7 +123,7 @@ public enum Problem {
   EVIDENCE_REQUIRED(
       "DUR117",
       "The command requires evidence.",
-      "An earlier attempt may have had an effect that is unsafe to repeat.",
+      "An earlier attempt may have had an effect that is unsafe to repeat, or the effect is disputed.",
       "If the job is checking with the provider, wait for its lookup. Otherwise, find the outcome at the provider and resolve the job."),
   /** DUR118: A conflicting operation is in progress. */
   COMMAND_IN_PROGRESS(

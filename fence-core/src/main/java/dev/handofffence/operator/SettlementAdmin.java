@@ -16,7 +16,7 @@ public interface SettlementAdmin {
 
   /**
    * Adds each line to the facts of its job, like a webhook, and records every disagreement as a
-   * {@linkplain WorkOperator#conflicts conflict} or a {@linkplain #foreignOperations foreign
+   * {@linkplain WorkOperator#conflicts() conflict} or a {@linkplain #foreignOperations foreign
    * operation}. A job's absence from the report changes neither its state nor its effect.
    *
    * <p>The lines are read once, to their end, before anything changes. If the stream throws,
@@ -38,11 +38,19 @@ public interface SettlementAdmin {
       Settlement settlement, Stream<SettlementLine> lines, AuditInfo audit);
 
   /**
-   * {@return up to 1,000 unacknowledged operations that match no job, oldest first} An operation
+   * {@return up to 1,000 unacknowledged operations that match no job, newest first} An operation
    * leaves this list if its job appears. A webhook without a provider key is listed after a minute,
    * because it may only have overtaken its attempt.
    */
   List<ForeignOperation> foreignOperations();
+
+  /**
+   * Continues the list of {@link #foreignOperations}.
+   *
+   * @param last the last operation of the previous page, which may have been closed since
+   * @return up to 1,000 older operations, newest first; empty at the end of the list
+   */
+  List<ForeignOperation> foreignOperationsBefore(ForeignOperation last);
 
   /**
    * Closes a foreign operation after it has been explained or refunded.

@@ -19,7 +19,13 @@ public interface WorkConflict {
   /** {@return the contradiction} */
   Kind kind();
 
-  /** {@return when the outcome arrived, by the database clock} */
+  /**
+   * {@return whether the job must be {@linkplain WorkOperator#resolve resolved} before this
+   * conflict can close} That is the case while its effect is unknown, unless it is pending.
+   */
+  boolean needsResolution();
+
+  /** {@return when the conflict arose, by the database clock} */
   Instant recordedAt();
 
   /**

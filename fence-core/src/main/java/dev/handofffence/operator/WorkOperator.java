@@ -146,16 +146,37 @@ public interface WorkOperator {
    */
   Map<UUID, String> descriptions(List<WorkView> jobs);
 
-  /** {@return up to 1,000 unacknowledged conflicts, oldest job first} */
+  /** {@return up to 1,000 open conflicts, newest first} {@link #conflictsBefore} has the rest. */
   List<WorkConflict> conflicts();
 
   /**
-   * Closes a conflict after it has been handled, for example with a refund. The job's state does
-   * not change, and the conflict stays in the job's history.
+   * Lists the open conflicts of one job.
    *
-   * @param conflict a conflict from {@link #conflicts}
+   * @param work a job from {@link #list}
+   * @return up to 1,000 conflicts, newest first
+   */
+  List<WorkConflict> conflicts(WorkView work);
+
+  /**
+   * Continues the list of {@link #conflicts()}.
+   *
+   * @param last the last conflict of the previous page, which may have been closed since
+   * @return up to 1,000 older conflicts, newest first; empty at the end of the list
+   */
+  List<WorkConflict> conflictsBefore(WorkConflict last);
+
+  /**
+   * Closes a conflict after it has been handled, for example with a refund. The job's state does
+   * not change, and the conflict stays in the job's history (protocol section 5).
+   *
+   * <p>If the effect is disputed, {@link #resolve} the job instead. That closes its conflicts of
+   * the kinds {@code REJECTED_EFFECT} and {@code UNEXPECTED_EFFECT}.
+   *
+   * @param conflict a conflict from {@link #conflicts()}
    * @param audit the reason and actor
-   * @return false if it was already acknowledged
+   * @return false if it was already closed
+   * @throws FenceException DUR117 if the job {@linkplain WorkConflict#needsResolution must be
+   *     resolved first}; DUR118 if it stays locked for ten seconds
    */
   boolean acknowledge(WorkConflict conflict, AuditInfo audit);
 

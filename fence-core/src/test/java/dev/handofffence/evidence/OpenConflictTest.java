@@ -144,6 +144,11 @@ class OpenConflictTest {
 
     var page = operator.settlements().foreignOperations();
     assertThat(page.get(0).reference()).contains("lost");
+    var rest = operator.settlements().foreignOperationsBefore(page.get(page.size() - 1));
+    assertThat(Stream.concat(page.stream(), rest.stream()))
+        .filteredOn(each -> each.contracts().contains(payment.contract.name()))
+        .hasSize(1_001)
+        .doesNotHaveDuplicates();
   }
 
   @Test
@@ -155,6 +160,12 @@ class OpenConflictTest {
 
     List<WorkConflict> page = operator.conflicts();
     assertThat(page).extracting(each -> each.reference().orElse("")).startsWith("d3", "d2", "d1");
+    assertThat(operator.conflictsBefore(page.get(0)))
+        .extracting(each -> each.reference().orElse(""))
+        .startsWith("d2", "d1");
+    assertThat(operator.conflicts(page.get(0).work()))
+        .extracting(each -> each.reference().orElse(""))
+        .containsExactly("d3", "d1");
   }
 
   private void name(String path, Evidence<String> evidence) {

@@ -2,21 +2,18 @@ package dev.handofffence.internal.operations;
 
 import static dev.handofffence.generated.Tables.COUNT_FAILING_CALLS;
 import static dev.handofffence.generated.Tables.COUNT_JOBS;
-import static dev.handofffence.internal.store.ScopedSql.WORK_ID;
 
 import dev.handofffence.Encryption;
 import dev.handofffence.Evidence;
-import dev.handofffence.internal.command.Command;
 import dev.handofffence.internal.command.CommandSpec;
-import dev.handofffence.internal.command.CommandSql;
 import dev.handofffence.internal.command.EncodedResult;
 import dev.handofffence.internal.command.Report;
 import dev.handofffence.internal.lifecycle.Fact;
 import dev.handofffence.internal.operations.command.BulkCommand;
-import dev.handofffence.internal.operations.command.ConflictSql;
 import dev.handofffence.internal.operations.command.FailingCalls;
 import dev.handofffence.internal.operations.command.ScopeDisabler;
 import dev.handofffence.internal.operations.command.ScopeMover;
+import dev.handofffence.internal.operations.command.StoreConflicts;
 import dev.handofffence.internal.operations.command.StoreWorkers;
 import dev.handofffence.internal.operations.failover.StoreFailovers;
 import dev.handofffence.internal.operations.flow.StoreFlow;
@@ -33,9 +30,7 @@ import dev.handofffence.internal.operations.query.WorkViewSql;
 import dev.handofffence.internal.operations.schedule.StoreSchedules;
 import dev.handofffence.internal.operations.settlement.StoreSettlements;
 import dev.handofffence.internal.sql.Binds;
-import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Rows;
-import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.StoreCipher;
@@ -68,7 +63,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -201,41 +195,22 @@ public final class StoreOperator implements WorkOperator {
 
   @Override
   public List<WorkConflict> conflicts() {
-    context.verifyStore();
-    Rows conflicts = context.query(ConflictSql.USE_SCOPES, ConflictSql.LIST, new Binds());
-    StoreCipher cipher = context.cipher();
-    List<WorkView> jobs = WorkViewSql.views(context, conflicts);
-    return IntStream.range(0, jobs.size())
-        .mapToObj(i -> ConflictSql.read(jobs.get(i), conflicts.get(i), cipher))
-        .toList();
+    return new StoreConflicts(context).newest();
+  }
+
+  @Override
+  public List<WorkConflict> conflicts(WorkView work) {
+    return new StoreConflicts(context).of(work);
+  }
+
+  @Override
+  public List<WorkConflict> conflictsBefore(WorkConflict last) {
+    return new StoreConflicts(context).before(last);
   }
 
   @Override
   public boolean acknowledge(WorkConflict conflict, AuditInfo audit) {
-    UUID id = conflict.work().workId();
-    context.requireNotMoved(conflict.work().scope());
-    if (context.dryRun()) {
-      return conflicts().stream()
-          .anyMatch(
-              open ->
-                  open.work().workId().equals(id)
-                      && open.number() == conflict.number()
-                      && open.kind() == conflict.kind());
-    }
-    Command command =
-        context
-            .command("acknowledge", audit)
-            .withArguments("conflict=" + Enums.text(conflict.kind()));
-    Binds binds = command.bindJobs(conflict.work().scope(), List.of(id));
-    binds
-        .set(WORK_ID, id)
-        .set(ConflictSql.ENTRY, conflict.number())
-        .set(ConflictSql.CONFLICT_KIND, Enums.text(conflict.kind()));
-    Script change = CommandSql.BEGIN.then(Script.of(ConflictSql.ACKNOWLEDGE));
-    return !command
-        .execute(context.dataSource(), conflict.work().scope(), id, change, binds)
-        .of(ConflictSql.ACKNOWLEDGE)
-        .isEmpty();
+    return new StoreConflicts(context).acknowledge(conflict, audit);
   }
 
   @Override

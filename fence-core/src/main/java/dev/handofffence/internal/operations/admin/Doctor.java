@@ -321,7 +321,7 @@ final class Doctor {
         .isEmpty()) {
       add(
           "There are unacknowledged conflicts: an effect may be duplicated or misreported.",
-          "Run fence conflicts list, check the provider, then run fence conflicts acknowledge.");
+          "Run fence conflicts list and check the provider. Resolve each job whose effect is unknown, and acknowledge the other conflicts.");
     }
   }
 

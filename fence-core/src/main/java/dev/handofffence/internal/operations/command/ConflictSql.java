@@ -27,13 +27,17 @@ import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.Place;
 import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkView;
+import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import org.jooq.CommonTableExpression;
+import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.Table;
@@ -41,68 +45,81 @@ import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
 /** Lists and acknowledges conflicts. */
-public final class ConflictSql {
+final class ConflictSql {
   /** The position of the conflict's outcome among those of its job. */
-  public static final Param<Integer> ENTRY = param("entry", SQLDataType.INTEGER);
+  static final Param<Integer> ENTRY = param("entry", SQLDataType.INTEGER);
 
   /** One outcome can be part of several conflicts. */
-  public static final Param<String> CONFLICT_KIND = param("conflict_kind", SQLDataType.CLOB);
+  static final Param<String> CONFLICT_KIND = param("conflict_kind", SQLDataType.CLOB);
 
-  /** The unacknowledged conflicts of all scopes, oldest job first. */
-  private static final Table<?> OLDEST =
-      select(
-              OPEN_CONFLICT.SCOPE_KEY,
-              OPEN_CONFLICT.WORK_ID,
-              OPEN_CONFLICT.ENTRY,
-              OPEN_CONFLICT.KIND)
-          .from(OPEN_CONFLICT)
-          .orderBy(OPEN_CONFLICT.WORK_ID, OPEN_CONFLICT.ENTRY)
-          .limit(inline(OperatorContext.MAX_ROWS))
-          .asTable("oldest");
+  /** With the job ID, the entry and the kind, the position after which a page begins. */
+  static final Param<Instant> BEFORE = param("before", SQLDataType.INSTANT);
+
+  private static final List<Field<?>> ORDER =
+      List.of(
+          OPEN_CONFLICT.RECORDED_AT,
+          OPEN_CONFLICT.WORK_ID,
+          OPEN_CONFLICT.ENTRY,
+          OPEN_CONFLICT.KIND);
+
+  /** One page of the open conflicts of all scopes. */
+  private static final Table<?> PAGE =
+      newest(DSL.row(ORDER).lt(DSL.row(List.of(BEFORE, ScopedSql.WORK_ID, ENTRY, CONFLICT_KIND))));
 
   /** Makes the scopes of the listed conflicts visible to row-level security. */
-  public static final Statement USE_SCOPES = setVisibleScopes();
+  static final Statement USE_SCOPES = setVisibleScopes();
 
   /** Reads the conflicts with their jobs and outcomes. Must follow {@link #USE_SCOPES}. */
-  public static final Statement LIST = conflicts();
+  static final Statement LIST = conflicts(PAGE);
+
+  static final Statement OF_JOB = conflicts(newest(isBoundJob(OPEN_CONFLICT)));
 
   /**
    * Deletes a conflict and adds a history entry to its job. Returns a row if the conflict existed.
    */
-  public static final Statement ACKNOWLEDGE = delete();
+  static final Statement ACKNOWLEDGE = delete();
 
   private ConflictSql() {}
 
+  private static Table<?> newest(Condition filter) {
+    return select(OPEN_CONFLICT.fields())
+        .from(OPEN_CONFLICT)
+        .where(filter)
+        .orderBy(ORDER.stream().map(Field::desc).toList())
+        .limit(inline(OperatorContext.MAX_ROWS))
+        .asTable("newest");
+  }
+
   private static Statement setVisibleScopes() {
     Field<String> scopes =
-        DSL.arrayAggDistinct(column(OLDEST, CONFLICT.SCOPE_KEY)).cast(SQLDataType.VARCHAR);
+        DSL.arrayAggDistinct(column(PAGE, CONFLICT.SCOPE_KEY)).cast(SQLDataType.VARCHAR);
     return Statement.of(
         select(SessionSettings.setLocally(StoreSql.SCOPES, coalesce(scopes, inline(""))))
             .select(PlannerSql.USE_INDEXES)
-            .from(OLDEST));
+            .from(PAGE));
   }
 
-  private static Statement conflicts() {
-    Field<Long> scopeKey = column(OLDEST, CONFLICT.SCOPE_KEY);
-    Field<UUID> workId = column(OLDEST, CONFLICT.WORK_ID);
-    Field<Integer> entry = column(OLDEST, CONFLICT.ENTRY);
+  private static Statement conflicts(Table<?> page) {
+    Field<Long> scopeKey = column(page, CONFLICT.SCOPE_KEY);
+    Field<UUID> workId = column(page, CONFLICT.WORK_ID);
+    Field<Integer> entry = column(page, CONFLICT.ENTRY);
     Table<?> job =
         WorkViewSql.selectJob(scopeKey, workId)
             .offset(inline(0)) // prevents flattening into a join
             .asTable("job");
     Table<?> outcome =
-        select(OUTCOME.RECORDED_AT, OUTCOME.SOURCE, OUTCOME.REFERENCE, OUTCOME.RESULT)
+        select(OUTCOME.SOURCE, OUTCOME.REFERENCE, OUTCOME.RESULT)
             .from(OUTCOME)
             .where(isJob(OUTCOME, scopeKey, workId))
             .and(OUTCOME.ENTRY.eq(entry))
             .offset(inline(0)) // prevents flattening into a join
             .asTable("reported");
     return Statement.ofRows(
-        select(entry, column(OLDEST, CONFLICT.KIND))
+        select(entry, column(page, CONFLICT.KIND), column(page, CONFLICT.RECORDED_AT))
             .select(outcome.fields())
             .select(job.fields())
-            .from(OLDEST, lateral(job), lateral(outcome))
-            .orderBy(workId, entry));
+            .from(page, lateral(job), lateral(outcome))
+            .orderBy(ORDER.stream().map(each -> column(page, each).desc()).toList()));
   }
 
   private static Statement delete() {
@@ -120,12 +137,13 @@ public final class ConflictSql {
         with(deleted, CommandSql.insertHistory(deleted, kind)).select(kind).from(deleted));
   }
 
-  public static WorkConflict read(WorkView job, Row row, StoreCipher cipher) {
+  static WorkConflict read(WorkView job, Row row, StoreCipher cipher) {
     return new Views.WorkConflict(
         job,
         row.get(CONFLICT.ENTRY),
         Enums.of(WorkConflict.Kind.class, row.get(CONFLICT.KIND)),
-        row.get(OUTCOME.RECORDED_AT),
+        StoreConflicts.needsResolution(job.state(), job.effect()),
+        row.get(CONFLICT.RECORDED_AT),
         row.get(OUTCOME.SOURCE),
         Optional.ofNullable(row.get(OUTCOME.REFERENCE)),
         Optional.ofNullable(row.get(OUTCOME.RESULT))

@@ -29,6 +29,7 @@ import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.ScopeState;
 import dev.handofffence.operator.ScopeView;
 import dev.handofffence.operator.WorkFilter;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -52,6 +53,9 @@ public record OperatorContext(
 
   /** The maximum size of a list or a page. */
   public static final int MAX_ROWS = 1_000;
+
+  /** Where a list begins that has the newest entry first. */
+  public static final Instant END_OF_TIME = Instant.parse("9999-01-01T00:00:00Z");
 
   /**
    * The maximum number of scopes in one query. Row-level security compares each row with every

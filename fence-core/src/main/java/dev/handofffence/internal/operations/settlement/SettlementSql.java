@@ -19,6 +19,7 @@ import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.row;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectDistinct;
 import static org.jooq.impl.DSL.update;
@@ -54,6 +55,7 @@ final class SettlementSql {
   static final Param<String[]> CONTRACTS = param("contracts", SQLDataType.CLOB.array());
   static final Param<Instant> FROM = param("from_time", SQLDataType.INSTANT);
   static final Param<Instant> TO = param("to_time", SQLDataType.INSTANT);
+  static final Param<Instant> RECORDED_AT = param("recorded_at", SQLDataType.INSTANT);
   static final Param<UUID> AFTER = param("after", SQLDataType.UUID);
   static final Param<UUID> OUTCOME_ID = param("outcome_id", SQLDataType.UUID);
 
@@ -90,8 +92,19 @@ final class SettlementSql {
       Statement.ofRows(
           select(OPEN_FOREIGN_OPERATION.fields())
               .from(OPEN_FOREIGN_OPERATION)
-              .orderBy(OPEN_FOREIGN_OPERATION.RECORDED_AT)
+              .where(
+                  row(OPEN_FOREIGN_OPERATION.RECORDED_AT, OPEN_FOREIGN_OPERATION.ID)
+                      .lt(RECORDED_AT, OUTCOME_ID))
+              .orderBy(OPEN_FOREIGN_OPERATION.RECORDED_AT.desc(), OPEN_FOREIGN_OPERATION.ID.desc())
               .limit(ScopedSql.ROW_LIMIT));
+
+  /** Returns a row if the operation is open. */
+  static final Statement FIND_FOREIGN =
+      Statement.ofRows(
+          select(OPEN_FOREIGN_OPERATION.ID)
+              .from(OPEN_FOREIGN_OPERATION)
+              .where(OPEN_FOREIGN_OPERATION.RECORDED_AT.eq(RECORDED_AT))
+              .and(OPEN_FOREIGN_OPERATION.ID.eq(OUTCOME_ID)));
 
   /** Returns a row if the operation was open. */
   static final Statement ACKNOWLEDGE_FOREIGN =

@@ -6,7 +6,9 @@ import dev.handofffence.internal.lifecycle.Change;
 import dev.handofffence.internal.lifecycle.MatchSql;
 import dev.handofffence.internal.operations.query.OperatorContext;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
+import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.operator.AuditInfo;
@@ -15,7 +17,9 @@ import dev.handofffence.operator.Settlement;
 import dev.handofffence.operator.SettlementAdmin;
 import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.SettlementResult;
+import java.time.Instant;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.Stream;
 
 /** Implements {@link SettlementAdmin}. */
@@ -49,21 +53,32 @@ public record StoreSettlements(OperatorContext context) implements SettlementAdm
 
   @Override
   public List<ForeignOperation> foreignOperations() {
+    return query(SettlementSql.LIST_FOREIGN, OperatorContext.END_OF_TIME, new UUID(0, 0))
+        .map(SettlementSql::foreignOperation);
+  }
+
+  @Override
+  public List<ForeignOperation> foreignOperationsBefore(ForeignOperation last) {
+    return query(SettlementSql.LIST_FOREIGN, last.recordedAt(), last.id())
+        .map(SettlementSql::foreignOperation);
+  }
+
+  private Rows query(Statement query, Instant recordedAt, UUID id) {
     context.verifyStore();
     Binds binds =
         new Binds()
             .set(ScopedSql.SCOPE_KEY, MatchSql.ALL_SCOPES)
-            .set(ScopedSql.ROW_LIMIT, OperatorContext.MAX_ROWS);
-    return context
-        .query(ScopedSql.USE_SCOPE, SettlementSql.LIST_FOREIGN, binds)
-        .map(SettlementSql::foreignOperation);
+            .set(ScopedSql.ROW_LIMIT, OperatorContext.MAX_ROWS)
+            .set(SettlementSql.RECORDED_AT, recordedAt)
+            .set(SettlementSql.OUTCOME_ID, id);
+    return context.query(ScopedSql.USE_SCOPE, query, binds);
   }
 
   @Override
   public boolean acknowledge(ForeignOperation operation, AuditInfo audit) {
     operation.scope().ifPresent(context::requireNotMoved);
     if (context.dryRun()) {
-      return foreignOperations().contains(operation);
+      return !query(SettlementSql.FIND_FOREIGN, operation.recordedAt(), operation.id()).isEmpty();
     }
     Command command =
         context

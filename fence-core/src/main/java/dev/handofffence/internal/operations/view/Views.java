@@ -209,6 +209,7 @@ public final class Views {
       WorkView work,
       int number,
       dev.handofffence.operator.WorkConflict.Kind kind,
+      boolean needsResolution,
       Instant recordedAt,
       String source,
       Optional<String> reference,
