@@ -1,13 +1,18 @@
 package dev.handofffence.cli;
 
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.ForeignOperation;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -32,11 +37,29 @@ final class ConflictCommands {
     return "foreign:" + operation.id();
   }
 
-  @Command(name = "list", description = "Lists unacknowledged conflicts.")
+  private static List<WorkConflict> conflicts(WorkOperator operator) {
+    return allPages(operator.conflicts(), operator::conflictsBefore);
+  }
+
+  private static List<ForeignOperation> foreignOperations(WorkOperator operator) {
+    return allPages(
+        operator.settlements().foreignOperations(),
+        operator.settlements()::foreignOperationsBefore);
+  }
+
+  private static <T> List<T> allPages(List<T> first, Function<T, List<T>> next) {
+    List<T> all = new ArrayList<>();
+    for (List<T> page = first; !page.isEmpty(); page = next.apply(page.get(page.size() - 1))) {
+      all.addAll(page);
+    }
+    return all;
+  }
+
+  @Command(name = "list", description = "Lists all open conflicts, newest first.")
   static final class ListConflicts extends StoreCommand {
     @Override
     public Integer call() {
-      List<WorkConflict> conflicts = operator().conflicts();
+      List<WorkConflict> conflicts = conflicts(operator());
       Rows rows =
           Rows.of(
               "key",
@@ -63,7 +86,7 @@ final class ConflictCommands {
             conflict.recordedAt(),
             id(conflict));
       }
-      List<ForeignOperation> foreign = operator().settlements().foreignOperations();
+      List<ForeignOperation> foreign = foreignOperations(operator());
       for (ForeignOperation each : foreign) {
         rows.add(
             null,
@@ -78,8 +101,8 @@ final class ConflictCommands {
             id(each));
       }
       rows.print(out(), asJson);
-      if (conflicts.size() == MAX_ROWS || foreign.size() == MAX_ROWS) {
-        err().println("Showing the oldest " + MAX_ROWS + " conflicts. There may be more.");
+      if (conflicts.stream().anyMatch(WorkConflict::needsResolution)) {
+        err().println("Run `fence work resolve` for each job whose effect is unknown.");
       }
       return ExitCode.OK;
     }
@@ -87,27 +110,54 @@ final class ConflictCommands {
 
   @Command(
       name = "acknowledge",
-      description = "Closes a conflict. The job's state does not change.")
+      description = "Closes conflicts. A job whose effect is unknown must be resolved first.")
   @SuppressWarnings("NullAway.Init") // picocli sets the fields
   static final class Acknowledge extends PreviewableCommand {
-    @Parameters(paramLabel = "ID", description = "The ID from `fence conflicts list`.")
-    private String id;
+    @Parameters(
+        paramLabel = "ID",
+        arity = "1..*",
+        description = "The IDs from `fence conflicts list`.")
+    private Set<String> ids;
 
     @Mixin private AuditOptions audit;
 
     @Override
     int execute() {
       WorkOperator operator = operator();
-      Optional<WorkConflict> conflict =
-          operator.conflicts().stream().filter(each -> id(each).equals(id)).findAny();
-      boolean changed =
-          conflict.isPresent() && operator.acknowledge(conflict.get(), audit.toAuditInfo());
-      for (ForeignOperation foreign : operator.settlements().foreignOperations()) {
-        changed |=
-            id(foreign).equals(id)
-                && operator.settlements().acknowledge(foreign, audit.toAuditInfo());
+      Set<String> unknown = new LinkedHashSet<>(ids);
+      CommandResult result = counted(false);
+      for (WorkConflict conflict : conflicts(operator)) {
+        if (ids.contains(id(conflict))) {
+          unknown.remove(id(conflict));
+          result = result.plus(acknowledge(operator, conflict));
+        }
       }
-      return Output.printResult(this, CommandResult.of(changed ? 1 : 0, Map.of()), isDryRun);
+      for (ForeignOperation foreign : foreignOperations(operator)) {
+        if (unknown.remove(id(foreign))) {
+          result =
+              result.plus(
+                  counted(operator.settlements().acknowledge(foreign, audit.toAuditInfo())));
+        }
+      }
+      unknown.forEach(id -> err().println("No open conflict has the ID " + id + "."));
+      int exit = Output.printResult(this, result, isDryRun);
+      return exit == ExitCode.OK && !unknown.isEmpty() ? ExitCode.PROBLEMS_FOUND : exit;
+    }
+
+    private CommandResult acknowledge(WorkOperator operator, WorkConflict conflict) {
+      try {
+        return counted(operator.acknowledge(conflict, audit.toAuditInfo()));
+      } catch (FenceException e) {
+        if (e.problem() != Problem.EVIDENCE_REQUIRED) {
+          throw e;
+        }
+        err().println("Run `fence work resolve` for job " + conflict.work().workId() + ".");
+        return CommandResult.of(0, Map.of(e.problem(), 1L));
+      }
+    }
+
+    private static CommandResult counted(boolean changed) {
+      return CommandResult.of(changed ? 1 : 0, Map.of());
     }
   }
 }

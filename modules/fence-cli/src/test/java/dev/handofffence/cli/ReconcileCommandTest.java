@@ -99,6 +99,28 @@ class ReconcileCommandTest {
   }
 
   @Test
+  void severalConflicts_areAcknowledgedAtOnce_exceptADispute() throws IOException {
+    write(
+        "reference,provider_key,status\nch_1,"
+            + ambiguous
+            + ",applied\nch_1,,rejected\nch_2,,applied\nch_3,,applied\n");
+    shell.fence(reconcile("--yes"));
+    List<String> command =
+        new ArrayList<>(List.of("conflicts", "acknowledge", "--reason", "manual", "typo"));
+    Pattern.compile("foreign:\\S+|\\S{36}/\\d+")
+        .matcher(shell.fence("conflicts", "list").out())
+        .results()
+        .forEach(id -> command.add(id.group()));
+
+    Shell.Result result = shell.fence(command.toArray(String[]::new));
+
+    assertThat(result.exit()).isEqualTo(ExitCode.PROBLEMS_FOUND);
+    assertThat(result.out()).contains("2 changed", "1 refused: DUR117");
+    assertThat(result.err()).contains("fence work resolve", "typo");
+    assertThat(shell.fence("conflicts", "list").out()).contains("ch_1").doesNotContain("FOREIGN");
+  }
+
+  @Test
   void correction_withdrawsAnEffectThatAReportHasConfirmed() throws IOException {
     write("reference,provider_key\nch_1," + ambiguous + "\n");
     assertThat(shell.fence(reconcile("--yes")).exit()).isZero();

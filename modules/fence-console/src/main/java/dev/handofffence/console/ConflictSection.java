@@ -2,13 +2,16 @@ package dev.handofffence.console;
 
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkDetails;
+import dev.handofffence.operator.WorkFilter;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 
-/**
- * The part of the job page that shows unacknowledged conflicts, each with a form to acknowledge it.
- */
+/** The part of the job page that shows open conflicts, and how to close them. */
 final class ConflictSection implements Submission {
+
+  private static final String RESOLVE_FIRST =
+      "Check with the provider, then record the outcome. The conflict stays open while the effect is unknown.";
 
   private final PageContext context;
 
@@ -17,23 +20,20 @@ final class ConflictSection implements Submission {
   }
 
   List<Html> render(WorkDetails details) {
-    if (details.history().stream().noneMatch(entry -> entry.event().equals("conflict"))) {
-      return List.of();
-    }
-    return context.operator().conflicts().stream()
-        .filter(conflict -> conflict.work().workId().equals(details.work().workId()))
-        .map(this::render)
-        .toList();
+    return context.operator().conflicts(details.work()).stream().map(this::render).toList();
   }
 
   private Html render(WorkConflict conflict) {
     return Html.of(
         """
     <section class="alert"><h2>Conflicting outcome</h2>
-    <p>{}. Check with the provider and correct the effect if necessary, for example with a refund, then acknowledge the conflict. The job's state does not change.</p>
+    <p>{}. {}</p>
     <dl>{}{}{}{}</dl>{}</section>
     """,
         Labels.conflict(conflict.kind()),
+        conflict.needsResolution()
+            ? RESOLVE_FIRST
+            : "Check with the provider and correct the effect if necessary, for example with a refund, then acknowledge the conflict. The job's state does not change.",
         Layout.detail("Reported", Labels.timestamp(conflict.recordedAt())),
         Layout.detail("Source", conflict.source()),
         conflict.reference().map(reference -> Layout.detail("Reference", Labels.code(reference))),
@@ -41,16 +41,18 @@ final class ConflictSection implements Submission {
             .result()
             .filter(result -> context.readsPayloads())
             .map(result -> Layout.detail("Result", Labels.code(result))),
-        context.form(
-            "/conflicts",
-            subject(conflict),
-            Html.hidden(
-                Map.of(
-                    "job",
-                    conflict.work().workId().toString(),
-                    "number",
-                    String.valueOf(conflict.number()))),
-            Html.button("acknowledge", "Acknowledge")));
+        conflict.needsResolution()
+            ? Html.EMPTY
+            : context.form(
+                "/conflicts",
+                subject(conflict),
+                Html.hidden(
+                    Map.of(
+                        "job",
+                        conflict.work().workId().toString(),
+                        "number",
+                        String.valueOf(conflict.number()))),
+                Html.button("acknowledge", "Acknowledge")));
   }
 
   /**
@@ -75,7 +77,9 @@ final class ConflictSection implements Submission {
     String job = WorkPage.PATH + context.field("job");
     List<WorkConflict> conflicts = submitted();
     if (conflicts.isEmpty()) {
-      return page.unavailable(job, "The conflict is already acknowledged.", Html.EMPTY);
+      return page.unavailable(job, "The conflict is already closed.", Html.EMPTY);
+    } else if (conflicts.get(0).needsResolution()) {
+      return page.unavailable(job, RESOLVE_FIRST, Html.EMPTY);
     }
     return page.offer(
         job,
@@ -97,7 +101,11 @@ final class ConflictSection implements Submission {
   }
 
   private List<WorkConflict> submitted() {
-    return context.operator().conflicts().stream()
+    return context
+        .operator()
+        .list(WorkFilter.byId(UUID.fromString(context.field("job"))), 1)
+        .stream()
+        .flatMap(work -> context.operator().conflicts(work).stream())
         .filter(conflict -> subject(conflict).equals(subject()))
         .toList();
   }

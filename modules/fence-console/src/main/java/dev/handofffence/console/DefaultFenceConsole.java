@@ -164,6 +164,7 @@ final class DefaultFenceConsole implements FenceConsole {
           case "/failovers" -> new FailoverSection(context);
           case "/foreign" -> new ForeignOperationRow(context);
           case "/conflicts" -> new ConflictSection(context);
+          case ConflictGroups.PATH -> new ConflictGroups(context);
           case "/calls" -> new FailingCallsPage(context);
           case "/providers" -> new ProvidersPage(context);
           default -> path.startsWith(WorkPage.PATH) ? new WorkPage(context) : null;

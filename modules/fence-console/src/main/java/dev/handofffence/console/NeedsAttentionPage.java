@@ -27,7 +27,6 @@ final class NeedsAttentionPage {
    */
   private static final Duration LATE_AFTER = Duration.ofMinutes(5);
 
-  private static final int MAX_CONFLICTS = 25;
   private static final String FAILED_TITLE = "Failed";
   private static final String CHECKING_TITLE = "Checking with the provider";
   private static final String FAILOVER_TITLE = "Unknown since a failover";
@@ -166,40 +165,21 @@ final class NeedsAttentionPage {
   }
 
   private void addConflicts() {
-    List<WorkConflict> unacknowledged = context.operator().conflicts();
-    List<List<Object>> rows =
-        unacknowledged.stream()
-            .limit(MAX_CONFLICTS)
-            .map(
-                conflict ->
-                    List.<Object>of(
-                        context.link(conflict.work()),
-                        Labels.conflict(conflict.kind()),
-                        Labels.timestamp(conflict.recordedAt())))
-            .toList();
+    List<WorkConflict> open = context.operator().conflicts();
     addSection(
         "Conflicts",
-        unacknowledged.size(),
-        "A reported outcome contradicts the job's record."
-            + (unacknowledged.size() > rows.size()
-                ? " The oldest " + MAX_CONFLICTS + " are shown."
-                : ""),
-        Layout.table("Conflicts", List.of("Key", "Reason", "Reported"), rows));
+        open.size(),
+        "A reported outcome contradicts the job's record.",
+        new ConflictGroups(context).ofJobs(open));
   }
 
   private void addForeignOperations() {
     List<ForeignOperation> open = context.operator().settlements().foreignOperations();
-    ForeignOperationRow rows = new ForeignOperationRow(context);
-    boolean showsScopes = !open.isEmpty() && context.showsScopes();
     addSection(
         "Conflicts without a job",
         open.size(),
-        "These operations were reported, but no job has their provider key or reference."
-            + (open.size() > MAX_CONFLICTS ? " The oldest " + MAX_CONFLICTS + " are shown." : ""),
-        Layout.table(
-            "Conflicts without a job",
-            List.of("Reference", "Job type", "Source", "Reported", "Action"),
-            open.stream().limit(MAX_CONFLICTS).map(each -> rows.row(each, showsScopes)).toList()));
+        "These operations were reported, but no job has their provider key or reference.",
+        new ConflictGroups(context).withoutJob(open));
   }
 
   private void addPausesAndHolds() {

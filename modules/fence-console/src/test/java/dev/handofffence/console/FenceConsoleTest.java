@@ -263,6 +263,7 @@ class FenceConsoleTest {
       strings = {
         "/providers",
         "/calls",
+        "/conflict-groups",
         "/conflicts",
         "/failovers",
         "/foreign",
