@@ -26,6 +26,7 @@ import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -194,7 +195,10 @@ final class Payment {
   }
 
   List<WorkConflict> conflicts() {
-    return operator.conflicts().stream().filter(each -> each.work().workId().equals(id)).toList();
+    return operator.conflicts().stream()
+        .filter(each -> each.work().workId().equals(id))
+        .sorted(Comparator.comparingInt(WorkConflict::number))
+        .toList();
   }
 
   List<WorkConflict.Kind> conflictKinds() {

@@ -16,7 +16,6 @@ import dev.handofffence.evidence.Shop.Channel;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkConflict;
-import dev.handofffence.operator.WorkOperator;
 import java.time.Duration;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
@@ -70,9 +69,11 @@ class PurgedJobEvidenceTest {
     purge();
     shop.report(debit.decline(), Channel.SETTLEMENT_WITHOUT_KEY);
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
-    acknowledgeConflicts();
 
     shop.resolve(shop.byId(ORDER), Shop.evidence(debit));
+
+    assertThat(shop.conflicts(ORDER))
+        .containsExactly(WorkConflict.Kind.CALLBACK_SKIPPED, WorkConflict.Kind.CALLBACK_SKIPPED);
 
     assertCallbackSkipped(Effect.YES, Effect.NO);
   }
@@ -195,11 +196,6 @@ class PurgedJobEvidenceTest {
 
     assertThat(shop.webhook(shop.bank.first(ORDER), Shop.Match.BY_REFERENCE))
         .isEqualTo(OutcomeStatus.NOT_FOUND);
-  }
-
-  private void acknowledgeConflicts() {
-    WorkOperator operator = shop.store.operator();
-    operator.conflicts().forEach(conflict -> operator.acknowledge(conflict, Payment.AUDIT));
   }
 
   private void assertCallbackSkipped(Effect told, Effect actual) {

@@ -128,7 +128,9 @@ class SettlementTest {
     assertThat(shop.details("lost-response").history())
         .anyMatch(entry -> entry.actor().equals(Optional.of("anna")));
 
-    operator.conflicts().forEach(conflict -> operator.acknowledge(conflict, AUDIT));
+    operator.conflicts().stream()
+        .filter(conflict -> !conflict.needsResolution())
+        .forEach(conflict -> operator.acknowledge(conflict, AUDIT));
     ForeignOperation open = settlements.foreignOperations().get(0);
     assertThat(operator.dryRun().settlements().acknowledge(open, AUDIT)).isTrue();
     assertThat(settlements.acknowledge(open, AUDIT)).isTrue();

@@ -52,6 +52,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -422,6 +423,7 @@ final class Shop implements AutoCloseable {
   List<WorkConflict.Kind> conflicts(String order) {
     return operator.conflicts().stream()
         .filter(conflict -> conflict.work().key().equals(key(order)))
+        .sorted(Comparator.comparingInt(WorkConflict::number))
         .map(WorkConflict::kind)
         .toList();
   }

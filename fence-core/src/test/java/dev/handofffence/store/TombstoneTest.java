@@ -40,7 +40,7 @@ class TombstoneTest {
   private final WorkQueue queue = fixture.store.queue().scope(Store.SCOPE);
 
   @Test
-  void jobWithAConflict_isPurgedOnlyAfterItIsAcknowledged() {
+  void jobWithAConflict_isPurgedOnlyAfterItIsResolved() {
     queue.enqueueAndCommit(CHARGE.request("order-1", "a note"));
     queue.cancel(CHARGE, "order-1");
     queue.reportOutcome(
@@ -54,7 +54,7 @@ class TombstoneTest {
 
     fixture
         .operator()
-        .acknowledge(fixture.operator().conflicts().get(0), AuditInfo.reason("refunded"));
+        .resolve(WorkFilter.byKey("order-1"), Evidence.notApplied(), AuditInfo.reason("refunded"));
     purgeAfter(Duration.ofDays(2));
     assertThat(queue.find(CHARGE, "order-1").orElseThrow().isPurged()).isTrue();
   }
@@ -115,7 +115,8 @@ class TombstoneTest {
     assertThat(conflict.reference()).contains("pi_1");
     assertThat(conflict.result()).isEmpty();
 
-    for (WorkConflict each : conflicts) {
+    fixture.operator().resolve(WorkFilter.byId(id), returned, AuditInfo.reason("checked"));
+    for (WorkConflict each : fixture.operator().conflicts()) {
       assertThat(fixture.operator().acknowledge(each, AuditInfo.reason("corrected"))).isTrue();
     }
     purgeAfter(Duration.ZERO);

@@ -112,7 +112,15 @@ final class Library implements AutoCloseable {
     Job copy = new Job(newScope(), UUID.randomUUID());
     String sql = "";
     for (String table :
-        List.of("scope", "work", "dispatch", "permit", "handoff", "outcome", "conflict")) {
+        List.of(
+            "scope",
+            "work",
+            "dispatch",
+            "permit",
+            "handoff",
+            "outcome",
+            "conflict",
+            "work_event")) {
       sql +=
           """
           INSERT INTO durable.%1$s SELECT copy.* FROM durable.%1$s o, jsonb_populate_record(o,
@@ -147,7 +155,7 @@ final class Library implements AutoCloseable {
                 'rejected', (coalesce(d.rejected, w.rejected AND w.final_state IS NOT NULL, false))::text,
                 'scheduled', ((coalesce(d.not_before, CASE WHEN w.final_state IS NOT NULL THEN w.not_before END)
                                > now() + interval '6 hours') IS TRUE)::text,
-                'conflict', (EXISTS (SELECT FROM durable.conflict c WHERE c.scope_key = w.scope_key))::text),
+                'conflict', (EXISTS (SELECT FROM durable.work_event e WHERE e.scope_key = w.scope_key AND e.event = 'conflict'))::text),
             coalesce(d.effect, w.effect, 'yes'),
             coalesce(d.revision, w.revision, (SELECT max(revision) FROM durable.permit p WHERE p.scope_key = w.scope_key)))
         FROM durable.work w

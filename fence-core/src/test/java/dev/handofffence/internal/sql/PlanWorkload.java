@@ -272,7 +272,9 @@ final class PlanWorkload {
               "second",
               Evidence.applied("paid again"));
         });
-    operator.conflicts().forEach(conflict -> operator.acknowledge(conflict, AUDIT));
+    operator.conflicts().stream()
+        .filter(conflict -> !conflict.needsResolution())
+        .forEach(conflict -> operator.acknowledge(conflict, AUDIT));
     WorkView ambiguous =
         operator
             .list(
@@ -325,8 +327,11 @@ final class PlanWorkload {
     runDue();
     queue.reportOutcome(CHARGE, reference, Evidence.rejected("returned"));
     operator.dryRun().resolve(byKey(reversed), Evidence.notApplied(), AUDIT);
+    operator.conflicts(operator.conflicts().get(0).work());
     operator.resolve(byKey(reversed), Evidence.applied("paid"), AUDIT);
-    operator.conflicts().forEach(conflict -> operator.acknowledge(conflict, AUDIT));
+    operator.conflicts().stream()
+        .filter(conflict -> !conflict.needsResolution())
+        .forEach(conflict -> operator.acknowledge(conflict, AUDIT));
   }
 
   /** Reconciles a report that lacks a job, and then one that lists it. */
@@ -341,6 +346,7 @@ final class PlanWorkload {
     SettlementAdmin settlements = operator.settlements();
     settlements.applyReport(report, Stream.of(SettlementLine.applied(newKey())), AUDIT);
     settlements.applyReport(report, Stream.of(SettlementLine.applied(reference)), AUDIT);
+    operator.dryRun().settlements().acknowledge(settlements.foreignOperations().get(0), AUDIT);
     settlements.foreignOperations().forEach(each -> settlements.acknowledge(each, AUDIT));
     operator.exportHistory(Instant.EPOCH, Instant.EPOCH.plus(DAY), entry -> {});
   }

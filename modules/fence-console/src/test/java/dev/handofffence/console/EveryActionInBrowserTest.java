@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
+import dev.handofffence.Evidence;
 import dev.handofffence.Limit;
 import dev.handofffence.Schedule;
 import dev.handofffence.operator.AuditInfo;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -35,6 +37,7 @@ class EveryActionInBrowserTest {
   private static final Set<String> HARMLESS =
       Set.of(
           "conflicts acknowledge",
+          "conflict-groups acknowledge",
           "foreign acknowledge",
           "failovers possible acknowledge",
           "calls retry",
@@ -89,6 +92,10 @@ class EveryActionInBrowserTest {
   @Test
   void everyAction_isPreviewed_andADangerousOneLooksDifferent() {
     Incident.create(console);
+    UUID paid = console.queue().find(Incident.PAYOUT, "payout-paid").orElseThrow().providerKey();
+    for (String reference : List.of("po_17", "po_again")) {
+      console.queue().reportOutcome(Incident.PAYOUT, paid, reference, Evidence.applied(reference));
+    }
     WorkOperator operator = WorkOperator.of(console.dataSource("operator"));
     for (String name : List.of("active", "paused")) {
       console
@@ -105,7 +112,7 @@ class EveryActionInBrowserTest {
         .settlements()
         .applyReport(
             Settlement.of(CHARGE.name(), Instant.EPOCH, Instant.EPOCH.plusSeconds(1)),
-            Stream.of(SettlementLine.applied("ch_foreign")),
+            Stream.of(SettlementLine.applied("ch_foreign"), SettlementLine.applied("ch_other")),
             AUDIT);
     console.sql(
         """

@@ -180,12 +180,11 @@ class OnCallInBrowserTest {
   }
 
   @Test
-  void conflict_isAcknowledgedAndTheEffectIsStillShown() {
+  void disputedJob_showsItsEffectAndAsksForTheOutcome() {
     find("payout-conflict");
     PageChecks.verify(page, "conflict");
-    submit("Acknowledge");
     assertThat(text(".effect")).contains("Unknown", "failed", "po_82");
-    assertThat(page.locator(".alert").count()).isZero();
+    assertThat(text(".alert")).contains("record the outcome").doesNotContain("Acknowledge");
   }
 
   @Test

@@ -2,6 +2,7 @@ package dev.handofffence.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.Evidence;
 import dev.handofffence.WorkExit;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.Settlement;
@@ -11,6 +12,7 @@ import dev.handofffence.testing.PostgresServer;
 import java.time.Instant;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -36,10 +38,10 @@ class SettlementConflictsTest {
 
     assertThat(fixture.get("vera", "/attention").body())
         .containsSubsequence(
-            "order-twice",
-            "second operation",
             "order-missing",
             "does not list it",
+            "order-twice",
+            "second operation",
             "Conflicts without a job",
             "&lt;ch 4&gt;");
     assertThat(fixture.get("vera", "/work/" + missing).body())
@@ -50,5 +52,46 @@ class SettlementConflictsTest {
     assertThat(fixture.post("vera", "/foreign", form).statusCode()).isEqualTo(403);
     assertThat(fixture.postAndConfirm("anna", "/foreign", form).statusCode()).isEqualTo(303);
     assertThat(fixture.get("vera", "/attention").body()).doesNotContain("without a job");
+  }
+
+  @Test
+  void manyOfOneKind_hideNoOther_andOnlyThosePreviewedAreAcknowledged() {
+    fixture.run("order-1", "", WorkExit.succeeded("ok", "ch_1"));
+    report(IntStream.range(0, 30).mapToObj(i -> "checkout_" + i));
+    fixture
+        .queue()
+        .reportOutcome(ConsoleFixture.CHARGE, UUID.randomUUID(), "ch_lost", Evidence.applied("ok"));
+    report(IntStream.range(30, 45).mapToObj(i -> "checkout_" + i));
+
+    var problems = fixture.get("anna", "/attention");
+    assertThat(problems.body()).contains("ch_lost", "Acknowledge all 45");
+    var preview =
+        fixture.post(
+            "anna", "/conflict-groups", ConsoleFixture.form(problems, "/conflict-groups\""));
+    report(Stream.of("ch_later"));
+    fixture.post("anna", "/conflict-groups", ConsoleFixture.confirmation(preview, "not ours"));
+
+    assertThat(fixture.get("anna", "/attention").body())
+        .contains("ch_lost", "ch_later")
+        .doesNotContain("checkout_");
+  }
+
+  @Test
+  void dispute_asksForTheOutcomeInsteadOfAnAcknowledgment() {
+    UUID id = fixture.run("order-1", "", WorkExit.succeeded("ok", "ch_1"));
+    fixture.queue().reportOutcome(ConsoleFixture.CHARGE, "ch_1", Evidence.rejected("returned"));
+
+    assertThat(fixture.get("anna", "/work/" + id).body())
+        .contains("The conflict stays open")
+        .doesNotContain("Acknowledge");
+  }
+
+  private void report(Stream<String> references) {
+    WorkOperator.of(fixture.dataSource("operator"))
+        .settlements()
+        .applyReport(
+            Settlement.of("charge-card", Instant.EPOCH, Instant.EPOCH.plusSeconds(1)),
+            references.map(SettlementLine::applied),
+            AuditInfo.reason("daily report"));
   }
 }
