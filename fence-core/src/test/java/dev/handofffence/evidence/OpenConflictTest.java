@@ -111,7 +111,15 @@ class OpenConflictTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"lookup, true", "resolve, true", "resolve, false", "correct, true", "report, true"})
+  @CsvSource({
+    "lookup, true",
+    "lookup, false",
+    "several, true",
+    "resolve, true",
+    "resolve, false",
+    "correct, true",
+    "report, true"
+  })
   void whoeverNamesAReference_getsTheEvidenceThatWaitsForIt(String path, boolean isPaid) {
     payment.attempt(key -> WorkExit.reconcile("timeout"));
     payment.queue.reportOutcome(payment.contract, "d1", isPaid ? RETURNED : PAID);
@@ -174,6 +182,7 @@ class OpenConflictTest {
         payment.reconciler = (work, token) -> evidence;
         payment.timeOut();
       }
+      case "several" -> name("lookup", Evidence.allOf(List.of(RETURNED.reference("d0"), evidence)));
       case "resolve" -> payment.resolve(evidence);
       case "correct" -> {
         payment.resolve(Evidence.notApplied());
