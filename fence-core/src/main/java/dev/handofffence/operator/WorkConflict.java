@@ -23,7 +23,7 @@ public interface WorkConflict {
    * {@return whether the job must be {@linkplain WorkOperator#resolve resolved} before this
    * conflict can close} That is the case while its effect is unknown, unless it is pending.
    */
-  boolean needsResolution();
+  boolean isResolutionRequired();
 
   /** {@return when the conflict arose, by the database clock} */
   Instant recordedAt();

@@ -175,7 +175,7 @@ public interface WorkOperator {
    * @param conflict a conflict from {@link #conflicts()}
    * @param audit the reason and actor
    * @return false if it was already closed
-   * @throws FenceException DUR117 if the job {@linkplain WorkConflict#needsResolution must be
+   * @throws FenceException DUR117 if the job {@linkplain WorkConflict#isResolutionRequired must be
    *     resolved first}; DUR118 if it stays locked for ten seconds
    */
   boolean acknowledge(WorkConflict conflict, AuditInfo audit);

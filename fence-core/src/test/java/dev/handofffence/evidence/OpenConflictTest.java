@@ -201,6 +201,7 @@ class OpenConflictTest {
   }
 
   private void payTwice() {
+    payment.attempt(key -> WorkExit.ambiguous("timeout"));
     payment.attempt(key -> WorkExit.succeeded("paid", "d1"));
     payment.complete("d2", PAID);
   }

@@ -129,7 +129,7 @@ class SettlementTest {
         .anyMatch(entry -> entry.actor().equals(Optional.of("anna")));
 
     operator.conflicts().stream()
-        .filter(conflict -> !conflict.needsResolution())
+        .filter(conflict -> !conflict.isResolutionRequired())
         .forEach(conflict -> operator.acknowledge(conflict, AUDIT));
     ForeignOperation open = settlements.foreignOperations().get(0);
     assertThat(operator.dryRun().settlements().acknowledge(open, AUDIT)).isTrue();

@@ -88,8 +88,8 @@ class ErasureTest {
     assertThatThrownBy(this::eraseJob).hasMessageContainingAll("DUR425", "callback");
 
     database.execute("DELETE FROM durable.completion_event");
-    assertThatThrownBy(this::eraseJob).hasMessageContainingAll("DUR425", "is not acknowledged");
-    assertThatThrownBy(this::eraseScope).hasMessageContainingAll("DUR425", "is not acknowledged");
+    assertThatThrownBy(this::eraseJob).hasMessageContainingAll("DUR425", "is still open");
+    assertThatThrownBy(this::eraseScope).hasMessageContainingAll("DUR425", "is still open");
   }
 
   @Test

@@ -273,7 +273,7 @@ final class PlanWorkload {
               Evidence.applied("paid again"));
         });
     operator.conflicts().stream()
-        .filter(conflict -> !conflict.needsResolution())
+        .filter(conflict -> !conflict.isResolutionRequired())
         .forEach(conflict -> operator.acknowledge(conflict, AUDIT));
     WorkView ambiguous =
         operator
@@ -330,7 +330,7 @@ final class PlanWorkload {
     operator.conflicts(operator.conflicts().get(0).work());
     operator.resolve(byKey(reversed), Evidence.applied("paid"), AUDIT);
     operator.conflicts().stream()
-        .filter(conflict -> !conflict.needsResolution())
+        .filter(conflict -> !conflict.isResolutionRequired())
         .forEach(conflict -> operator.acknowledge(conflict, AUDIT));
   }
 

@@ -101,7 +101,7 @@ final class ConflictCommands {
             id(each));
       }
       rows.print(out(), asJson);
-      if (conflicts.stream().anyMatch(WorkConflict::needsResolution)) {
+      if (conflicts.stream().anyMatch(WorkConflict::isResolutionRequired)) {
         err().println("Run `fence work resolve` for each job whose effect is unknown.");
       }
       return ExitCode.OK;

@@ -35,7 +35,7 @@ record ConflictGroups(PageContext context) implements Submission {
       String id,
       Instant recordedAt,
       List<Object> row,
-      boolean needsResolution,
+      boolean isResolutionRequired,
       Runnable acknowledge) {}
 
   Html ofJobs(List<WorkConflict> conflicts) {
@@ -59,15 +59,15 @@ record ConflictGroups(PageContext context) implements Submission {
         conflict.work().contract()
             + ": "
             + reason
-            + (conflict.needsResolution() ? ", and the effect is unknown" : ""),
+            + (conflict.isResolutionRequired() ? ", and the effect is unknown" : ""),
         conflict.work().workId() + "/" + conflict.number(),
         conflict.recordedAt(),
         List.of(
             context.link(conflict.work()),
             reason,
-            conflict.needsResolution() ? "Record the outcome" : "Check and acknowledge",
+            conflict.isResolutionRequired() ? "Record the outcome" : "Check and acknowledge",
             Labels.timestamp(conflict.recordedAt())),
-        conflict.needsResolution(),
+        conflict.isResolutionRequired(),
         () -> context.operator().acknowledge(conflict, context.audit()));
   }
 
@@ -116,7 +116,7 @@ record ConflictGroups(PageContext context) implements Submission {
         count,
         first.group,
         group.size() > ROWS_PER_GROUP ? " The newest " + ROWS_PER_GROUP + " are shown." : "",
-        first.needsResolution
+        first.isResolutionRequired
             ? Html.EMPTY
             : context.form(
                 PATH,

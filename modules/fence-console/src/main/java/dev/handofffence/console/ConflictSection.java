@@ -31,7 +31,7 @@ final class ConflictSection implements Submission {
     <dl>{}{}{}{}</dl>{}</section>
     """,
         Labels.conflict(conflict.kind()),
-        conflict.needsResolution()
+        conflict.isResolutionRequired()
             ? RESOLVE_FIRST
             : "Check with the provider and correct the effect if necessary, for example with a refund, then acknowledge the conflict. The job's state does not change.",
         Layout.detail("Reported", Labels.timestamp(conflict.recordedAt())),
@@ -41,7 +41,7 @@ final class ConflictSection implements Submission {
             .result()
             .filter(result -> context.readsPayloads())
             .map(result -> Layout.detail("Result", Labels.code(result))),
-        conflict.needsResolution()
+        conflict.isResolutionRequired()
             ? Html.EMPTY
             : context.form(
                 "/conflicts",
@@ -78,7 +78,7 @@ final class ConflictSection implements Submission {
     List<WorkConflict> conflicts = submitted();
     if (conflicts.isEmpty()) {
       return page.unavailable(job, "The conflict is already closed.", Html.EMPTY);
-    } else if (conflicts.get(0).needsResolution()) {
+    } else if (conflicts.get(0).isResolutionRequired()) {
       return page.unavailable(job, RESOLVE_FIRST, Html.EMPTY);
     }
     return page.offer(

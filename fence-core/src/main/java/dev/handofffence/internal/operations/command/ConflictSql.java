@@ -142,7 +142,7 @@ final class ConflictSql {
         job,
         row.get(CONFLICT.ENTRY),
         Enums.of(WorkConflict.Kind.class, row.get(CONFLICT.KIND)),
-        StoreConflicts.needsResolution(job.state(), job.effect()),
+        StoreConflicts.isResolutionRequired(job.state(), job.effect()),
         row.get(CONFLICT.RECORDED_AT),
         row.get(OUTCOME.SOURCE),
         Optional.ofNullable(row.get(OUTCOME.REFERENCE)),

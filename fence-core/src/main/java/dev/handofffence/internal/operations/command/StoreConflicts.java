@@ -37,7 +37,7 @@ import java.util.stream.IntStream;
 public record StoreConflicts(OperatorContext context) {
 
   /** A pending job is never disputed, and its own timeout calls a person. */
-  static boolean needsResolution(WorkState state, Effect effect) {
+  static boolean isResolutionRequired(WorkState state, Effect effect) {
     return effect == Effect.UNKNOWN && state != WorkState.PENDING;
   }
 
@@ -79,7 +79,7 @@ public record StoreConflicts(OperatorContext context) {
           of(conflict.work()).stream()
               .filter(each -> each.number() == conflict.number() && each.kind() == conflict.kind())
               .findAny();
-      if (open.filter(WorkConflict::needsResolution).isPresent()) {
+      if (open.filter(WorkConflict::isResolutionRequired).isPresent()) {
         throw unresolved(conflict);
       }
       return open.isPresent();
@@ -116,7 +116,7 @@ public record StoreConflicts(OperatorContext context) {
   }
 
   private static boolean isUnresolved(Job job) {
-    return needsResolution(
+    return isResolutionRequired(
         Jobs.change(job, new Cause.Review(), null).state(), Answer.of(job).effect());
   }
 

@@ -209,7 +209,7 @@ public final class Views {
       WorkView work,
       int number,
       dev.handofffence.operator.WorkConflict.Kind kind,
-      boolean needsResolution,
+      boolean isResolutionRequired,
       Instant recordedAt,
       String source,
       Optional<String> reference,

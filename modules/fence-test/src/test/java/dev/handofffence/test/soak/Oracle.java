@@ -48,7 +48,9 @@ final class Oracle {
   /** Reads all jobs and checks them. Also acknowledges the conflicts, so that retention can run. */
   void check() {
     observe();
-    openConflicts.forEach(conflict -> shop.operator().acknowledge(conflict, Operator.AUDIT));
+    openConflicts.stream()
+        .filter(conflict -> !conflict.isResolutionRequired())
+        .forEach(conflict -> shop.operator().acknowledge(conflict, Operator.AUDIT));
   }
 
   /** Reads all jobs and checks them, without changing anything. */
