@@ -41,9 +41,9 @@ from
     :job_work_id
     as uuid[]
   ), cast(
-    :job_reference
+    :job_operations
     as text[]
-  )) with ordinality as job (scope_key, work_id, reference, ordinality),
+  )) with ordinality as job (scope_key, work_id, operations, ordinality),
   lateral (
     select
       durable.dispatch.due_at,
@@ -130,7 +130,7 @@ order by durable.failover.failover_id;
 select 1 as one
 from
   (
-    select job.scope_key, job.work_id, job.reference, job.ordinality
+    select job.scope_key, job.work_id, job.operations, job.ordinality
     from unnest(cast(
       :job_scope_key
       as bigint[]
@@ -138,9 +138,9 @@ from
       :job_work_id
       as uuid[]
     ), cast(
-      :job_reference
+      :job_operations
       as text[]
-    )) with ordinality as job (scope_key, work_id, reference, ordinality)
+    )) with ordinality as job (scope_key, work_id, operations, ordinality)
     order by job.scope_key, job.work_id
   ) as job,
   lateral (
@@ -157,7 +157,7 @@ from
 select 1 as one
 from
   (
-    select job.scope_key, job.work_id, job.reference, job.ordinality
+    select job.scope_key, job.work_id, job.operations, job.ordinality
     from unnest(cast(
       :job_scope_key
       as bigint[]
@@ -165,9 +165,9 @@ from
       :job_work_id
       as uuid[]
     ), cast(
-      :job_reference
+      :job_operations
       as text[]
-    )) with ordinality as job (scope_key, work_id, reference, ordinality)
+    )) with ordinality as job (scope_key, work_id, operations, ordinality)
     order by job.scope_key, job.work_id
   ) as job,
   lateral (
@@ -207,9 +207,9 @@ from
     :job_work_id
     as uuid[]
   ), cast(
-    :job_reference
+    :job_operations
     as text[]
-  )) with ordinality as job (scope_key, work_id, reference, ordinality),
+  )) with ordinality as job (scope_key, work_id, operations, ordinality),
   lateral (
     select
       durable.outcome.recorded_at,
@@ -261,9 +261,9 @@ from
     :job_work_id
     as uuid[]
   ), cast(
-    :job_reference
+    :job_operations
     as text[]
-  )) with ordinality as job (scope_key, work_id, reference, ordinality),
+  )) with ordinality as job (scope_key, work_id, operations, ordinality),
   lateral (
     select
       durable.permit.lease_generation,
@@ -322,9 +322,9 @@ from
     :job_work_id
     as uuid[]
   ), cast(
-    :job_reference
+    :job_operations
     as text[]
-  )) with ordinality as job (scope_key, work_id, reference, ordinality),
+  )) with ordinality as job (scope_key, work_id, operations, ordinality),
   lateral (
     select
       durable.route.changed_at,
@@ -382,9 +382,9 @@ from
     :job_work_id
     as uuid[]
   ), cast(
-    :job_reference
+    :job_operations
     as text[]
-  )) with ordinality as job (scope_key, work_id, reference, ordinality),
+  )) with ordinality as job (scope_key, work_id, operations, ordinality),
   lateral (
     select
       facts.recorded_at,
@@ -472,7 +472,7 @@ from
             and (durable.work.contract_name = any (pg_catalog.string_to_array(durable.unmatched_outcome.contracts, ',')))
           )) is true)
           and durable.unmatched_outcome.provider_key is null
-          and durable.unmatched_outcome.reference = job.reference
+          and (durable.unmatched_outcome.reference = any (pg_catalog.string_to_array(job.operations, pg_catalog.chr(10))))
         )
         offset 0 rows
       ) as facts
@@ -561,9 +561,9 @@ from (
       :job_work_id
       as uuid[]
     ), cast(
-      :job_reference
+      :job_operations
       as text[]
-    )) with ordinality as job (scope_key, work_id, reference, ordinality),
+    )) with ordinality as job (scope_key, work_id, operations, ordinality),
     lateral (
       select
         durable.work.enqueued_at,

@@ -30,6 +30,14 @@ from
   ) as found
 order by job.ordinality;
 
+-- SettlementSql.FIND_FOREIGN
+select durable.open_foreign_operation.id
+from durable.open_foreign_operation
+where (
+  durable.open_foreign_operation.recorded_at = cast(:recorded_at as timestamp with time zone)
+  and durable.open_foreign_operation.id = cast(:outcome_id as uuid)
+);
+
 -- SettlementSql.KNOWN_CONTRACTS
 select distinct durable.contract.name
 from durable.contract
@@ -52,7 +60,8 @@ select
   durable.open_foreign_operation.contracts,
   durable.open_foreign_operation.recorded_at
 from durable.open_foreign_operation
-order by durable.open_foreign_operation.recorded_at
+where (durable.open_foreign_operation.recorded_at, durable.open_foreign_operation.id) < (cast(:recorded_at as timestamp with time zone), cast(:outcome_id as uuid))
+order by durable.open_foreign_operation.recorded_at desc, durable.open_foreign_operation.id desc
 fetch next :limit rows only;
 
 -- SettlementSql.MATCH

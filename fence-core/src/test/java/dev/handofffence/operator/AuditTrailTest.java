@@ -47,12 +47,12 @@ class AuditTrailTest {
       List.of(
           """
           WorkOperator.of dryRun encryption onProgress statistics counts list search listInOrder details
-          WorkOperator.content descriptions errors failingCallCounts failingCalls conflicts exportHistory
+          WorkOperator.content descriptions errors failingCallCounts failingCalls conflicts conflictsBefore exportHistory
           WorkOperator.scopes hasSeveralScopes flow settlements schedules failovers workers
           FlowAdmin.pauses providers waiting
           ScheduleAdmin.list counts
           FailoverAdmin.list pending ambiguousJobs
-          SettlementAdmin.foreignOperations
+          SettlementAdmin.foreignOperations foreignOperationsBefore
           WorkerAdmin.list
           WorkStore.of roles deploy storeId epoch check diagnose compareWithCopy verifyKeys encryptionState
           """

@@ -61,7 +61,12 @@ final class StubViews {
       String source,
       Optional<String> reference,
       Optional<String> result)
-      implements WorkConflict {}
+      implements WorkConflict {
+    @Override
+    public boolean isResolutionRequired() {
+      return false;
+    }
+  }
 
   record Schedules(String contract, ScheduleView.Status status, long count, long skippedRuns)
       implements ScheduleView.Count {}
