@@ -133,7 +133,8 @@ class ResendTest {
   @ParameterizedTest
   @EnumSource
   void jobThatStops_doesNotReportNo(Stop stop) {
-    Instant now = Instant.now();
+    shop.attempt("earlier");
+    Instant now = shop.view("earlier").enqueuedAt();
     shop.enqueue(
         ORDER,
         request ->

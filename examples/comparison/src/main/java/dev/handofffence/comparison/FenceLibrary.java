@@ -19,12 +19,14 @@ import dev.handofffence.WorkReconciler;
 import dev.handofffence.comparison.ProviderClient.NotChargedException;
 import dev.handofffence.comparison.Scenario.Point;
 import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
@@ -205,7 +207,10 @@ public final class FenceLibrary extends Library {
       return awaitsCallback ? State.RUNNING : State.ENDED;
     }
     var view = operator.list(WorkFilter.byKey(payment.key()), 1).get(0);
-    boolean awaitsReconciler = payment.style() == Style.LOOKUP && view.isAmbiguous();
+    boolean awaitsReconciler =
+        payment.style() == Style.LOOKUP
+            && view.isAmbiguous()
+            && !view.suspendReason().equals(Optional.of(SuspendReason.NOT_FOUND));
     return view.suspendReason().isEmpty() || awaitsReconciler
         ? State.RUNNING
         : State.NEEDS_OPERATOR;

@@ -111,6 +111,7 @@ class TransitionTableTest {
     new Situation("Pending", job -> handedOff(job).end(Exit.PENDING, OPERATION))
         .on("Webhook: applied", job -> webhook(APPLIED))
         .on("settlement", job -> settlement())
+        .on("found by a lookup", job -> found())
         .on("Webhook: rejected", job -> webhook(REJECTED))
         .on("Cancel", job -> cancel);
     new Situation("After `reconcile`", job -> handedOff(job).end(Exit.RECONCILE, null))
@@ -124,6 +125,7 @@ class TransitionTableTest {
         .on("Webhook: applied", job -> webhook(APPLIED));
     new Situation("Succeeded", job -> handedOff(job).end(Exit.SUCCEEDED, OPERATION))
         .on("Webhook: rejected", job -> webhook(REJECTED))
+        .on("Follow-up lookup", job -> new Cause.FollowedUp(found(), true, null, job.job().now()))
         .on(
             "Correct: not applied",
             job -> new Cause.Corrected(evidence(ABSENT, Fact.Source.OPERATOR, null)));
@@ -138,6 +140,10 @@ class TransitionTableTest {
                 "| %s | %s | %s |\n"
                     .formatted(result.job, String.join(", ", names), result.cells)));
     return table.toString();
+  }
+
+  private static Cause.Found found() {
+    return new Cause.Found(List.of(evidence(APPLIED, Fact.Source.RECONCILER, OPERATION)));
   }
 
   /** A job to which causes are applied, each on its own. */

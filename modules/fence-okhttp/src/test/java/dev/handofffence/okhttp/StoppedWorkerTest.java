@@ -69,7 +69,7 @@ class StoppedWorkerTest {
 
   @ParameterizedTest
   @EnumSource
-  void everyOrder_isChargedAtMostOnceWithoutAnOperator(Fault fault) throws Exception {
+  void everyOrder_isChargedAtMostOnce(Fault fault) throws Exception {
     for (Order order : ORDERS) {
       shop.authorize(order.name());
       shop.queue.enqueueAndCommit(CONTRACT.request(order.name(), ""));
@@ -109,8 +109,14 @@ class StoppedWorkerTest {
     boolean wasWritten =
         order.point == Point.AFTER_WRITE || (order.isBetweenCheckAndWrite() && fault != Fault.KILL);
     assertThat(charges).isEqualTo(wasWritten ? 1 : wanted);
-    assertThat(job.state().isTerminal()).isTrue();
-    assertThat(job.effect()).isEqualTo(charges == 1 ? Effect.YES : Effect.NO);
+    if (fault == Fault.KILL && charges == 0 && order.point != Point.BEFORE_HANDOFF) {
+      // Nobody can say that the request was not sent, and an empty lookup does not prove it.
+      assertThat(job.code()).contains("not_found");
+      assertThat(job.effect()).isEqualTo(Effect.UNKNOWN);
+    } else {
+      assertThat(job.state().isTerminal()).isTrue();
+      assertThat(job.effect()).isEqualTo(charges == 1 ? Effect.YES : Effect.NO);
+    }
     assertThat(hasConflict).isFalse();
   }
 

@@ -96,11 +96,11 @@ class StripeReconcilerTest extends StripeFixture {
   }
 
   @Test
-  void refundThatTakesTenBusinessDays_isNeitherSuspendedNorLookedUp() {
+  void refundThatTakesTenBusinessDays_staysPendingAndIsLookedUpDaily() {
     refund(() -> stripe.nextStatus("pending"));
     waitHours(16 * 24);
     assertJob(REFUND, WorkState.PENDING, UNKNOWN);
-    assertThat(lookups).containsExactly("/v1/account");
+    assertThat(lookups).filteredOn("/v1/refunds/re_1"::equals).hasSizeBetween(15, 16);
   }
 
   @Test
