@@ -98,7 +98,7 @@ class ResendTest {
   }
 
   @Test
-  @Tag("scale")
+  @Tag("nightly")
   void outage_with200Jobs() {
     List<String> orders = IntStream.range(0, 200).mapToObj(i -> "order-" + i).toList();
     orders.forEach(order -> shop.enqueue(order, timeouts()));

@@ -103,7 +103,8 @@ class StoppedWorkerTest {
     if (fault == Fault.FREEZE_AND_LOSE_CONNECTIONS && order.isBetweenCheckAndWrite()) {
       // The documented gap: the late request arrives, and is reported.
       assertThat(charges).isEqualTo(wanted + 1);
-      assertThat(hasConflict || job.effect() == Effect.UNKNOWN).isTrue();
+      assertThat(job.effect()).isEqualTo(Effect.YES);
+      assertThat(hasConflict || charges == 1).isTrue();
       return;
     }
     boolean wasWritten =
