@@ -406,6 +406,15 @@ class ResendTest {
   }
 
   @Test
+  void customExecutorWithoutAReconciler_callsAPerson() {
+    shop.reconciles = false;
+
+    shop.attempt(ORDER, TIME_OUT);
+
+    assertThat(shop.view(ORDER).needsAttention()).isTrue();
+  }
+
+  @Test
   void severalOperations_needReferencesAndAReconciler() {
     shop.attempt(ORDER, TIME_OUT);
     Evidence<String> unnamed = Evidence.applied("receipt");
@@ -440,6 +449,7 @@ class ResendTest {
   }
 
   private void assertNeedsAPerson() {
+    assertThat(shop.view(ORDER).needsAttention()).isTrue();
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
     assertThat(shop.view(ORDER).suspendReason()).contains(SuspendReason.NOT_FOUND);
   }
