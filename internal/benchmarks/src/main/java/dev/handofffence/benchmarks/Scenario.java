@@ -18,6 +18,8 @@ enum Scenario {
       Stream.concat(Contender.FEATURES.stream(), Stream.of(Contender.DB_SCHEDULER)).toList()),
   DEFAULTS_2MS(Kind.BACKLOG, 2, 2, List.of(Contender.FENCE, Contender.DEFAULT_DB_SCHEDULER)),
   DEFAULTS_10MS(Kind.BACKLOG, 10, 10, List.of(Contender.FENCE, Contender.DEFAULT_DB_SCHEDULER)),
+  SLOW_CALLBACK(
+      Kind.SLOW_CALLBACK, 10, 10, List.of(Contender.FENCE, Contender.DEFAULT_DB_SCHEDULER)),
   OLD_SNAPSHOT(Kind.OLD_SNAPSHOT, 0, 0, List.of(Contender.FENCE, Contender.DB_SCHEDULER)),
   OLD_SNAPSHOT_FEATURES(Kind.OLD_SNAPSHOT, 0, 0, Contender.FEATURES),
   AGED_STORE(Kind.AGED, 0, 0, List.of(Contender.FENCE));
@@ -26,6 +28,7 @@ enum Scenario {
   enum Kind {
     CHECKOUT("Median checkout (ms)", "p99 (ms)"),
     BACKLOG("Orders paid per second"),
+    SLOW_CALLBACK("Orders paid per second", "Most orders charged but not paid"),
     OLD_SNAPSHOT("Buffer accesses per payment", "Server CPU (ms/payment)"),
     AGED("WAL per payment (KB)");
 

@@ -28,6 +28,12 @@ final class ScenarioRun {
           "checkpoint_timeout", "1h",
           "shared_preload_libraries", "pg_stat_statements");
 
+  /** The lowest acceptable rate of {@link Scenario#SLOW_CALLBACK}, relative to db-scheduler. */
+  private static final double MIN_PAID_RATIO = 0.65;
+
+  /** Its unpaid orders must stay below three times the default concurrency in every round. */
+  private static final int UNPAID_LIMIT = 3 * 32;
+
   private final Scenario scenario;
   private final int rounds;
   private final double scale;
@@ -60,6 +66,28 @@ final class ScenarioRun {
           markdown(primary.run("psql", "-Atc", "SHOW server_version").split(" ", -1)[0]);
       System.out.println(markdown);
       write(page, markdown);
+    }
+    if (scenario == Scenario.SLOW_CALLBACK && scale >= 1) {
+      checkCallbackBounds();
+    }
+  }
+
+  private void checkCallbackBounds() {
+    double ratio =
+        median(
+            round ->
+                figure(round, Contender.FENCE, 0)
+                    / figure(round, Contender.DEFAULT_DB_SCHEDULER, 0));
+    double unpaid =
+        results.stream()
+            .mapToDouble(round -> figure(round, Contender.FENCE, 1))
+            .max()
+            .orElseThrow();
+    if (ratio < MIN_PAID_RATIO || unpaid >= UNPAID_LIMIT) {
+      throw new IllegalStateException(
+          Report.format(
+              "%s reached %.3f of db-scheduler with %.0f unpaid orders, but must reach %.2f with fewer than %d",
+              scenario.key(), ratio, unpaid, MIN_PAID_RATIO, UNPAID_LIMIT));
     }
   }
 

@@ -81,6 +81,7 @@ final class ScenarioTrials implements AutoCloseable {
       return switch (scenario.kind) {
         case CHECKOUT -> checkout();
         case BACKLOG -> backlog();
+        case SLOW_CALLBACK -> slowCallback();
         case OLD_SNAPSHOT -> oldSnapshot();
         case AGED -> aged();
       };
@@ -111,6 +112,34 @@ final class ScenarioTrials implements AutoCloseable {
     long start = System.nanoTime();
     Thread.sleep(scaled(4_000));
     return List.of((monitor.countPaidOrders() - before) * 1e9 / (System.nanoTime() - start));
+  }
+
+  private List<Double> slowCallback() throws Exception {
+    database.reset();
+    Shop shop = shop(Workload.PAYMENT, WORKER_POOL_SIZE);
+    shop.markPaidWith(5);
+    Trial.createBacklog(shop, contender.open(shop), Math.max(2_000, scaled(2_000)));
+    opened.push(contender.startWorker(shop));
+    while (monitor.countPaidOrders() == 0) {
+      Thread.sleep(20);
+    }
+    double unpaid = mostUnpaid(shop, scaled(1_000));
+    double before = monitor.countPaidOrders();
+    long start = System.nanoTime();
+    unpaid = Math.max(unpaid, mostUnpaid(shop, scaled(14_000)));
+    return List.of(
+        (monitor.countPaidOrders() - before) * 1e9 / (System.nanoTime() - start), unpaid);
+  }
+
+  /** Returns the highest number of orders that are seen to be charged but not paid. */
+  private double mostUnpaid(Shop shop, int millis) throws InterruptedException {
+    long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+    double most = 0;
+    while (end - System.nanoTime() > 0) {
+      Thread.sleep(100);
+      most = Math.max(most, shop.countCharges() - monitor.countPaidOrders());
+    }
+    return most;
   }
 
   private List<Double> oldSnapshot() throws Exception {

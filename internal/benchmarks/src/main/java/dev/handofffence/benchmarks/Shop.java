@@ -50,6 +50,7 @@ final class Shop implements AutoCloseable {
   private final Queue<Integer> charges = new ConcurrentLinkedQueue<>();
   private final Map<Integer, Integer> failures = new ConcurrentHashMap<>();
   private volatile long measurementStartNanos;
+  private volatile int readsBeforeUpdate;
 
   Shop(Pools pools, Workload workload, int jobs) {
     this.pools = pools;
@@ -155,7 +156,19 @@ final class Shop implements AutoCloseable {
     return "charged";
   }
 
+  int countCharges() {
+    return charges.size();
+  }
+
+  /** Sets the number of statements that mark an order as paid. The default is one. */
+  void markPaidWith(int statements) {
+    readsBeforeUpdate = statements - 1;
+  }
+
   void markPaid(Connection connection, int order) throws SQLException {
+    for (int i = 0; i < readsBeforeUpdate; i++) {
+      execute(connection, "SELECT active FROM customer WHERE id = ?", order % CUSTOMERS);
+    }
     // The latency excludes this update. Handoff Fence commits it after this method returns, while
     // the other libraries commit it immediately, so the times would not be comparable.
     stopTimer(order);
