@@ -107,6 +107,11 @@ public interface Worker extends AutoCloseable {
      * cannot limit the connections that an executor opens itself. For such executors, choose a
      * concurrency that the pool can serve.
      *
+     * <p>If completion callbacks are slow, a background worker claims more slowly, so that fewer
+     * than three times this many jobs of a contract await their callback. Fast callbacks may be up
+     * to a second behind, and batch callbacks a few batches. Callbacks that fail or hang do not
+     * limit claims.
+     *
      * @param concurrency 1 to 1,000
      * @return this builder
      * @throws FenceException DUR100 if a value is out of range

@@ -3,6 +3,7 @@ package dev.handofffence.internal.worker;
 import dev.handofffence.internal.claim.Partition;
 import dev.handofffence.internal.completion.CompletionEvent;
 import java.util.List;
+import java.util.function.ToIntFunction;
 
 /** Receives the completion events that an {@link Engine} creates. The defaults ignore them. */
 interface CompletionSink {
@@ -20,4 +21,12 @@ interface CompletionSink {
 
   /** Notes that an outcome has created an unclaimed event in the partition. */
   default void expectEvent(Partition partition) {}
+
+  /** Notes that an outcome has created no event, although the partition has a callback. */
+  default void expectNoEvent(Partition partition) {}
+
+  /** Returns for how many jobs of a partition the callbacks have room in the next claim. */
+  default ToIntFunction<Partition> room() {
+    return partition -> Integer.MAX_VALUE;
+  }
 }

@@ -90,9 +90,9 @@ final class PoolSize {
   }
 
   /**
-   * Returns the maximum number of concurrent completion callbacks, each of which holds a
-   * connection. They get as many as the handoffs, so that they keep up with the sends. They never
-   * get more than half of the connections that an idle worker leaves in the pool.
+   * Returns the number of slots for completion callbacks, each of which holds a connection. They
+   * get as many as the handoffs, but no more than half of the connections that an idle worker
+   * leaves in the pool.
    */
   static int forCallbacks(WorkerConfig config) {
     int max = Math.max(MIN_CALLBACKS, Math.min(config.concurrency(), forHandoffs(config)));

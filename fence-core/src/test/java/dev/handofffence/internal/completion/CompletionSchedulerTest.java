@@ -25,7 +25,9 @@ class CompletionSchedulerTest {
   /** An event that is queued at this time is never deferred. */
   private static final long FAR_FUTURE = System.nanoTime() + Duration.ofDays(1).toNanos();
 
-  private final CompletionScheduler scheduler = new CompletionScheduler(1, false, contract -> true);
+  private final BackPressure backPressure = new BackPressure(4, 4, contract -> false, () -> 0);
+  private final CompletionScheduler scheduler =
+      new CompletionScheduler(1, false, contract -> true, backPressure);
 
   @Test
   void eventThatWaitedLong_resumesWithoutAnotherClaim() {
@@ -66,7 +68,8 @@ class CompletionSchedulerTest {
 
   @Test
   void eventsOfASplitBatch_stayApartFromNewOnes() {
-    CompletionScheduler scheduler = new CompletionScheduler(8, false, contract -> true);
+    CompletionScheduler scheduler =
+        new CompletionScheduler(8, false, contract -> true, backPressure);
     for (int i = 0; i < 70; i++) {
       scheduler.add(List.of(event(BACKLOG, UUID.randomUUID(), FAR_FUTURE)));
       if (i < 3) {
@@ -81,7 +84,8 @@ class CompletionSchedulerTest {
 
   @Test
   void twoEventsOfOneJob_areNeitherBatchedNorConcurrent() {
-    CompletionScheduler scheduler = new CompletionScheduler(8, false, contract -> true);
+    CompletionScheduler scheduler =
+        new CompletionScheduler(8, false, contract -> true, backPressure);
     CompletionEvent event = event(BACKLOG, UUID.randomUUID(), FAR_FUTURE);
     scheduler.finished(List.of(event), 1);
     scheduler.add(List.of(event, event));
@@ -101,6 +105,46 @@ class CompletionSchedulerTest {
     scheduler.nextClaim();
 
     assertThat(scheduler.acceptsEvents()).isTrue();
+  }
+
+  @Test
+  void backlogThatIsBehind_borrowsIdleSlotsWithoutBlockingAnother() {
+    CompletionScheduler scheduler =
+        new CompletionScheduler(4, true, contract -> false, backPressure);
+    Backlog other = new Backlog("send-mail", 2, 1);
+    for (int i = 0; i < 10; i++) {
+      backPressure.expectCallback(BACKLOG);
+      scheduler.add(List.of(event(BACKLOG, UUID.randomUUID(), FAR_FUTURE)));
+    }
+    assertThat(startAll(scheduler)).as("until a callback has committed").hasSize(2);
+
+    backPressure.finished(BACKLOG, 1, Duration.ofSeconds(1).toNanos(), true);
+    assertThat(startAll(scheduler)).hasSize(2);
+
+    for (int i = 0; i < 2; i++) {
+      scheduler.add(List.of(event(other, UUID.randomUUID(), FAR_FUTURE)));
+    }
+    assertThat(startAll(scheduler)).containsExactly(other);
+  }
+
+  @Test
+  void eventsThatAnotherWorkerTook_noLongerLimitClaims() {
+    for (int i = 0; i < 10; i++) {
+      backPressure.expectCallback(BACKLOG);
+    }
+    scheduler.markDue(BACKLOG);
+    assertThat(backPressure.room(List.of()).jobsFor(BACKLOG)).isZero();
+
+    scheduler.claimed(scheduler.nextClaim(), List.of());
+
+    assertThat(backPressure.room(List.of()).jobsFor(BACKLOG)).isEqualTo(8);
+  }
+
+  private static List<Backlog> startAll(CompletionScheduler scheduler) {
+    return Stream.generate(scheduler::start)
+        .takeWhile(events -> !events.isEmpty())
+        .map(events -> events.get(0).backlog())
+        .toList();
   }
 
   private void addEventClaimedAMinuteAgo() {

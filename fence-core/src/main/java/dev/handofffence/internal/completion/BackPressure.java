@@ -1,0 +1,245 @@
+package dev.handofffence.internal.completion;
+
+import dev.handofffence.internal.completion.CompletionEvent.Backlog;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+
+/**
+ * Limits a worker's claims to what its completion callbacks can keep up with (protocol section 4).
+ * A job is outstanding from its claim until the first call of its callback has ended. Each contract
+ * has a limit on its outstanding jobs. One scope may use 4/5 of it, so that its slow callbacks do
+ * not stop the other scopes. No limit applies while callbacks are failing. Thread-safe.
+ */
+public final class BackPressure {
+
+  /** Leaves room for the running attempts, their buffered outcomes and a queue of callbacks. */
+  private static final double JOBS_PER_EXECUTOR_SLOT = 2.5;
+
+  /** If callbacks are fast, the limit is the number of jobs that they can handle in this time. */
+  private static final long MAX_LAG_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** A callback is presumed to hang after this time, or twice the usual time if that is longer. */
+  private static final long HANG_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** How long a scope's failures are remembered if no call follows. */
+  private static final long FAILURE_MEMORY_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  /** The weight of the latest call in the moving averages. */
+  private static final double WEIGHT = 1.0 / 16;
+
+  private final int concurrency;
+  private final int callbackSlots;
+  private final Predicate<String> acceptsBatches;
+  private final LongSupplier nanoClock;
+  private final Map<String, ContractLoad> contracts = new HashMap<>();
+
+  /** The callbacks of a contract, or of one of its scopes. */
+  private static class Load {
+    /** The number of jobs that this worker has finished, and whose callbacks are still to run. */
+    int pending;
+
+    /** When a call was last observed, or the wait for one began. */
+    long observedAt;
+
+    // The moving averages of the time spent in calls that committed, and in the others.
+    double committedNanos;
+    double failedNanos;
+
+    /** Compares times, because one call that hangs takes the place of many that commit. */
+    final boolean isFailing() {
+      return failedNanos > committedNanos;
+    }
+
+    final void recordCall(long nanos, boolean hasCommitted, long now) {
+      committedNanos += WEIGHT * ((hasCommitted ? nanos : 0) - committedNanos);
+      failedNanos += WEIGHT * ((hasCommitted ? 0 : nanos) - failedNanos);
+      observedAt = now;
+    }
+
+    final void recordHang(long nanos, long now) {
+      failedNanos = Math.max(failedNanos, (double) nanos);
+      observedAt = now;
+    }
+  }
+
+  private static final class ContractLoad extends Load {
+    final Map<Backlog, Load> scopes = new HashMap<>();
+
+    // The moving averages that correspond to committedNanos.
+    double committedCalls;
+    double committedJobs;
+
+    /** False while attempts end without a callback, as when their jobs wait for a webhook. */
+    boolean expectsCallbacks = true;
+
+    Load scope(Backlog backlog) {
+      return scopes.computeIfAbsent(backlog, key -> new Load());
+    }
+
+    void setPending(Load scope, int jobs) {
+      pending += jobs - scope.pending;
+      scope.pending = jobs;
+    }
+
+    boolean isHang(long nanos) {
+      return nanos > HANG_NANOS && nanos * committedCalls >= 2 * committedNanos;
+    }
+
+    /** Forgets the jobs of failing callbacks, which would otherwise stop claims after a repair. */
+    void refresh(long now) {
+      if (pending > 0 && isHang(now - observedAt)) { // other callbacks may occupy every slot
+        recordHang(now - observedAt, now);
+      }
+      for (Load scope : scopes.values()) {
+        if (isFailing() || scope.isFailing()) {
+          setPending(scope, 0);
+        }
+      }
+      scopes
+          .values()
+          .removeIf(
+              scope ->
+                  scope.isFailing()
+                      ? now - scope.observedAt > FAILURE_MEMORY_NANOS
+                      : scope.pending == 0);
+    }
+  }
+
+  /**
+   * Creates the limits of one worker.
+   *
+   * @param acceptsBatches whether the callback of the named contract takes several jobs
+   */
+  public BackPressure(
+      int concurrency,
+      int callbackSlots,
+      Predicate<String> acceptsBatches,
+      LongSupplier nanoClock) {
+    this.concurrency = concurrency;
+    this.callbackSlots = callbackSlots;
+    this.acceptsBatches = acceptsBatches;
+    this.nanoClock = nanoClock;
+  }
+
+  private ContractLoad contract(String name) {
+    return contracts.computeIfAbsent(name, key -> new ContractLoad());
+  }
+
+  /** Records that an attempt has finished its job. */
+  public synchronized void expectCallback(Backlog backlog) {
+    ContractLoad contract = contract(backlog.contract());
+    if (contract.pending == 0) {
+      contract.observedAt = nanoClock.getAsLong();
+    }
+    Load scope = contract.scope(backlog);
+    contract.setPending(scope, scope.pending + 1);
+    contract.expectsCallbacks = true;
+  }
+
+  /** Records that an attempt has left its job unfinished. */
+  public synchronized void expectNoCallback(Backlog backlog) {
+    ContractLoad contract = contract(backlog.contract());
+    contract.expectsCallbacks = contract.pending > 0;
+  }
+
+  /** Records that at most {@code jobs} are left, because other workers have taken the rest. */
+  public synchronized void expectAtMost(Backlog backlog, int jobs) {
+    ContractLoad contract = contract(backlog.contract());
+    Load scope = contract.scope(backlog);
+    contract.setPending(scope, Math.min(scope.pending, jobs));
+  }
+
+  /** Records how long a call has been running. */
+  public synchronized void running(Backlog backlog, long nanos) {
+    ContractLoad contract = contract(backlog.contract());
+    if (contract.isHang(nanos)) {
+      contract.scope(backlog).recordHang(nanos, nanoClock.getAsLong());
+    }
+  }
+
+  /**
+   * Records the end of a call.
+   *
+   * @param jobs the number of its jobs that are no longer outstanding
+   */
+  public synchronized void finished(Backlog backlog, int jobs, long nanos, boolean hasCommitted) {
+    long now = nanoClock.getAsLong();
+    ContractLoad contract = contract(backlog.contract());
+    Load scope = contract.scope(backlog);
+    scope.recordCall(nanos, hasCommitted, now);
+    contract.recordCall(nanos, hasCommitted, now);
+    contract.committedCalls += WEIGHT * ((hasCommitted ? 1 : 0) - contract.committedCalls);
+    contract.committedJobs += WEIGHT * ((hasCommitted ? jobs : 0) - contract.committedJobs);
+    contract.setPending(scope, Math.max(0, scope.pending - jobs));
+  }
+
+  /** Whether the backlog's callbacks work, but are slow enough to limit claims soon. */
+  public synchronized boolean isBehind(Backlog backlog) {
+    ContractLoad contract = contract(backlog.contract());
+    Load scope = contract.scopes.get(backlog);
+    return scope != null
+        && scope.committedNanos > scope.failedNanos
+        && contract.pending > limit(backlog.contract()) / 4;
+  }
+
+  private int limit(String name) {
+    ContractLoad contract = contract(name);
+    double min = JOBS_PER_EXECUTOR_SLOT * concurrency;
+    if (acceptsBatches.test(name)) { // each slot can run a full batch while its next one fills
+      min += 2 * callbackSlots * CompletionEvent.MAX_BATCH_SIZE;
+    }
+    double perSlot = MAX_LAG_NANOS * contract.committedJobs / (1 + contract.committedNanos);
+    return (int) Math.max(min, callbackSlots * perSlot);
+  }
+
+  /**
+   * Returns the room for the next claim.
+   *
+   * @param attempts the backlog of each unrecorded attempt whose contract has a callback
+   */
+  public Room room(List<Backlog> attempts) {
+    synchronized (this) {
+      long now = nanoClock.getAsLong();
+      contracts.values().forEach(contract -> contract.refresh(now));
+    }
+    return new Room(attempts);
+  }
+
+  /** Says how many jobs one claim may take. An answer never changes. Not thread-safe. */
+  public final class Room {
+    private final Map<Backlog, Integer> attemptsOfScope = new HashMap<>();
+    private final Map<String, Integer> attemptsOfContract = new HashMap<>();
+    private final Map<Backlog, Integer> answers = new HashMap<>();
+
+    private Room(List<Backlog> attempts) {
+      for (Backlog backlog : attempts) {
+        attemptsOfScope.merge(backlog, 1, Integer::sum);
+        attemptsOfContract.merge(backlog.contract(), 1, Integer::sum);
+      }
+    }
+
+    /** Returns zero until there is room for a batch that is worth its commit. */
+    public int jobsFor(Backlog backlog) {
+      return answers.computeIfAbsent(backlog, this::compute);
+    }
+
+    private int compute(Backlog backlog) {
+      synchronized (BackPressure.this) {
+        ContractLoad contract = contract(backlog.contract());
+        Load scope = contract.scope(backlog);
+        if (!contract.expectsCallbacks || contract.isFailing() || scope.isFailing()) {
+          return Integer.MAX_VALUE;
+        }
+        int limit = limit(backlog.contract());
+        int ofContract = contract.pending + attemptsOfContract.getOrDefault(backlog.contract(), 0);
+        int ofScope = scope.pending + attemptsOfScope.getOrDefault(backlog, 0);
+        int jobs = Math.min(limit - ofContract, limit - limit / 5 - ofScope);
+        return jobs < concurrency / 4 ? 0 : jobs;
+      }
+    }
+  }
+}
