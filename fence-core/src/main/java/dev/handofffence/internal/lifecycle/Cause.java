@@ -50,7 +50,8 @@ public sealed interface Cause {
    * @param owner the ID of the worker
    * @param isOfActiveEpoch false if the epoch was rotated since the claim
    * @param code the code to record in the history; null for an ordinary success
-   * @param delay the delay of a snoozed or throttled attempt, or the timeout of a pending one
+   * @param delay the delay of a snoozed, throttled or postponed attempt, or the timeout of a
+   *     pending one
    * @param declaration what the worker declared for the attempt
    */
   @SuppressWarnings("ArrayRecordComponent") // The array is never modified or compared.

@@ -125,7 +125,7 @@ record NextAttempt(
       long micros = Math.round(delay.toNanos() / 1e3 * (1 - policy.jitter() * random));
       return Optional.of(now.plus(micros, ChronoUnit.MICROS));
     } else if (exit == Exit.POSTPONED) {
-      return Optional.of(now.plus(POSTPONEMENT));
+      return Optional.of(latest(now.plus(POSTPONEMENT), notBefore));
     } else if (exit == Exit.UNAVAILABLE) {
       return Optional.of(
           now.plus(doubled(Duration.ofSeconds(1), job.row.decodeFailures, MAX_DECODE_BACKOFF)));
