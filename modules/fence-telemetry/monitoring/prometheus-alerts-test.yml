@@ -268,6 +268,26 @@ tests:
       - expr: *firing
         eval_time: 20m
         exp_samples: []
+  - name: FenceAttemptsStuck fires
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_worker_stuck', values: '1x30'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="FenceAttemptsStuck"}', value: 1}]
+  - name: FenceAttemptsStuck is silent
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_worker_stuck', values: '0x17 1x3 0x8'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 20m
+        exp_samples: []
   - name: FenceWorkerSaturated fires
     interval: 1m
     input_series:

@@ -99,6 +99,14 @@ groups:
         annotations:
           summary: "The worker on {{ $labels.instance }} is unhealthy"
           description: "See the health endpoint for the diagnostic code and the fix."
+      - alert: FenceAttemptsStuck
+        expr: fence_worker_stuck > 0
+        for: 5m
+        labels:
+          severity: page
+        annotations:
+          summary: "{{ $value }} attempts on {{ $labels.instance }} are still running after their lease has ended"
+          description: "This worker cannot retry their jobs. Restart it, and set a timeout on the provider's client."
       - alert: FenceWorkerSaturated
         expr: fence_worker_utilization > 0.95
         for: 15m

@@ -110,6 +110,37 @@ class StuckCallTest {
   }
 
   @Test
+  void stuckCall_backsOffAndIsDiagnosed() {
+    WorkContract<String, String> contract = Store.testContract(ProviderSafety.IDEMPOTENT);
+    UUID work = store.enqueue(contract);
+    WorkerFixture.renewEarly(store, work);
+    Worker.Builder builder = store.builder().register(Body.executor(contract, hangingExecutor()));
+    try (Worker worker = WorkerFixture.fastPolling(builder).drainTimeout(Duration.ZERO).start()) {
+      WorkerFixture.until(() -> calls.get() == 1);
+      store.expireLease(work);
+
+      // Skips the delays of 5 to 160 seconds.
+      WorkerFixture.until(
+          () -> {
+            store.database.execute(
+                "UPDATE durable.dispatch SET due_at = now() WHERE state = 'ready' AND lease_generation < 8");
+            return WorkerFixture.isTrue(
+                store, "SELECT state = 'ready' AND lease_generation >= 8 FROM durable.dispatch");
+          });
+
+      String delay = "extract(epoch FROM due_at - (SELECT max(settled_at) FROM durable.permit))";
+      assertThat(Double.parseDouble(store.dispatch(work, delay))).isBetween(161.0, 301.0);
+      assertThat(store.dispatch(work, "attempt")).isEqualTo("0");
+      WorkerFixture.until(
+          () -> WorkerFixture.isTrue(store, "SELECT count(overdue_jobs) > 0 FROM durable.worker"));
+      assertThat(worker.health().stuck()).isOne();
+      assertThat(store.workStore().diagnose(Duration.ofHours(1)))
+          .anyMatch(finding -> finding.fix().equals(Problem.EXECUTORS_STUCK.fix()));
+      mayReturn.countDown();
+    }
+  }
+
+  @Test
   void workerWithAllSlotsStuck_isStalled() {
     WorkContract<String, String> contract = Store.testContract(ProviderSafety.IDEMPOTENT);
     UUID work = store.enqueue(contract);

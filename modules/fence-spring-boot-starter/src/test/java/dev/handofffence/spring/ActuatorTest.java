@@ -39,6 +39,7 @@ class ActuatorTest {
           "fence_gauges_age_seconds",
           "fence_queue_lag_seconds",
           "fence_worker_healthy",
+          "fence_worker_stuck",
           "fence_worker_utilization",
           "fence_attempts_total",
           "fence_attempt_duration_seconds",

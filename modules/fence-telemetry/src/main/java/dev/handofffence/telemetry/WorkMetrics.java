@@ -117,6 +117,9 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   /** Gauge: the fraction of the worker's slots in use, from 0 to 1. */
   public static final String UTILIZATION = "fence.worker.utilization";
 
+  /** Gauge: the number of the worker's attempts that are {@linkplain WorkerHealth#stuck stuck}. */
+  public static final String STUCK = "fence.worker.stuck";
+
   /**
    * Counter: attempts whose outcome has been recorded, by outcome and code. The outcome is the
    * job's new state. For a ready job, it is {@code retried} after a failure, and otherwise {@code
@@ -185,7 +188,7 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   }
 
   /**
-   * Registers the health and utilization gauges.
+   * Registers the gauges for health, utilization and stuck attempts.
    *
    * @param worker the worker of this process
    * @return this instance
@@ -193,6 +196,9 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   public WorkMetrics watch(Worker worker) {
     Gauge.builder(HEALTHY, worker, each -> each.health().isHealthy() ? 1 : 0)
         .description("1 if the worker is healthy, otherwise 0")
+        .register(registry);
+    Gauge.builder(STUCK, worker, each -> each.health().stuck())
+        .description("Attempts that are still running after their lease has ended")
         .register(registry);
     Gauge.builder(UTILIZATION, worker, each -> utilization(each.health()))
         .description("Fraction of the worker's slots in use")

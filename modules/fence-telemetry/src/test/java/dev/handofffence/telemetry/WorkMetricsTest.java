@@ -97,7 +97,7 @@ class WorkMetricsTest {
 
     @Override
     public int stuck() {
-      return 0;
+      return 1;
     }
   }
 
@@ -214,6 +214,7 @@ class WorkMetricsTest {
             "fence_retention_age_seconds +Inf",
             "fence_gauges_age_seconds ",
             "fence_calls_failing{contract=\"charge-card\",source=\"callback\"} 4.0",
+            "fence_worker_stuck 1.0",
             "fence_worker_utilization 0.25",
             "fence_attempts_total{code=\"none\",contract=\"charge-card\",outcome=\"succeeded\"} 1.0",
             "fence_attempts_total{code=\"provider_503\",contract=\"charge-card\",outcome=\"retried\"}"

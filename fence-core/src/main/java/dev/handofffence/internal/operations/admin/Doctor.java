@@ -120,6 +120,7 @@ final class Doctor {
         this::checkRoles,
         this::checkEpoch,
         this::checkLostWorkers,
+        this::checkStuckAttempts,
         this::checkCopies,
         this::checkDeclarations,
         this::checkRetention,
@@ -350,6 +351,16 @@ final class Doctor {
               .formatted(row.get(Tables.WORKER.DISPLAY_NAME)),
           "If its process exists, stop it. Otherwise run fence workers disconnect %s --reason TEXT."
               .formatted(row.get(Tables.WORKER.WORKER_ID)));
+    }
+  }
+
+  private void checkStuckAttempts() throws SQLException {
+    for (Row row : RoundTrip.query(connection, DoctorSql.STUCK_WORKERS)) {
+      add(
+          "Worker %s has attempts that are still running after their lease has ended, such as the one with provider key %s."
+              .formatted(
+                  row.get(Tables.WORKER.DISPLAY_NAME), row.get(Tables.WORKER.OVERDUE_JOBS)[0]),
+          Problem.EXECUTORS_STUCK.fix());
     }
   }
 

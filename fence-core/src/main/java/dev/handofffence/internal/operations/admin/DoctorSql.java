@@ -176,6 +176,16 @@ final class DoctorSql {
               .orderBy(WORKER.DISPLAY_NAME)
               .limit(DSL.inline(10)));
 
+  /** Live workers whose last heartbeat listed attempts that have outlived their lease. */
+  static final Statement STUCK_WORKERS =
+      Statement.ofRows(
+          DSL.select(WORKER.DISPLAY_NAME, WORKER.OVERDUE_JOBS)
+              .from(WORKER)
+              .where(WORKER.OVERDUE_JOBS.isNotNull())
+              .and(WORKER.WORKER_ID.in(DSL.select(LIVE_WORKER.WORKER_ID).from(LIVE_WORKER)))
+              .orderBy(WORKER.DISPLAY_NAME)
+              .limit(DSL.inline(10)));
+
   static final Field<String[]> NOT_IN_EFFECT =
       Routines.declarationsNotInEffect().as("not_in_effect");
 
