@@ -26,6 +26,7 @@ import static org.jooq.impl.DSL.selectOne;
 import static org.jooq.impl.DSL.trueCondition;
 import static org.jooq.impl.DSL.when;
 
+import dev.handofffence.internal.log.Failures;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.JooqCompat;
@@ -49,12 +50,16 @@ import org.jooq.Select;
 import org.jooq.SelectLimitStep;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Locks and reads jobs with their facts. Locking and reading are separate statements, so that the
  * read sees what was committed during the lock wait, in particular a handoff record.
  */
 final class JobReadSql {
+  private static final Logger LOG = LoggerFactory.getLogger(JobReadSql.class);
+
   private static final ArrayColumn<JobKey, Long> SCOPE_KEY =
       ArrayColumn.of("job", "scope_key", SQLDataType.BIGINT, JobKey::scopeKey);
   private static final ArrayColumn<JobKey, UUID> WORK_ID =
@@ -266,13 +271,19 @@ final class JobReadSql {
         continue; // a partial copy of the store, or another copy owns the job
       }
       List<Row> ownPermits = permits.getOrDefault(id, List.of());
-      Job.Facts facts =
-          JobDecoder.facts(
-              contract,
-              ownPermits,
-              permit -> permit.get(HANDED_OFF),
-              outcomes.getOrDefault(id, List.of()),
-              unmatched.getOrDefault(id, List.of()));
+      Job.Facts facts;
+      try {
+        facts =
+            JobDecoder.facts(
+                contract,
+                ownPermits,
+                permit -> permit.get(HANDED_OFF),
+                outcomes.getOrDefault(id, List.of()),
+                unmatched.getOrDefault(id, List.of()));
+      } catch (RuntimeException e) { // the other jobs of the batch must not fail with it
+        LOG.error("Job {} is damaged: {}. Run `fence doctor`.", id, Failures.describe(e));
+        continue;
+      }
       Optional<Row> dispatch = dispatchRows.getOrDefault(id, List.of()).stream().findAny();
       JobRow row =
           dispatch.isPresent()
