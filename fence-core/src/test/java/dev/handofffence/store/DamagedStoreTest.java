@@ -89,9 +89,13 @@ class DamagedStoreTest {
     "ALTER TABLE durable.work_event ALTER entry RESTART, work_event_entry_seq: the sequence is behind its table"
   })
   void partialCopy_isReportedByCheckAndDiagnose(String damage, String message) {
+    queue.enqueueAndCommit(CHARGE.request("order-3", "a note"));
     database.executeWithoutTriggers(damage);
 
-    assertThat(store.check()).extracting(WorkStore.Finding::message).containsExactly(message);
+    assertThat(store.check())
+        .extracting(WorkStore.Finding::message)
+        .filteredOn(each -> !each.startsWith("Job "))
+        .containsExactly(message);
     assertThat(store.diagnose(Duration.ofHours(1))).containsAll(store.check());
   }
 

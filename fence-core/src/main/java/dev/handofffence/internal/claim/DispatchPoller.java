@@ -20,7 +20,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -143,7 +142,11 @@ public final class DispatchPoller {
     contracts.read(dispatcher, unknown);
     boolean anySupported = false;
     for (long key : unknown) {
-      boolean canRun = isSupported.test(Objects.requireNonNull(contracts.find(key)));
+      ContractRow contract = contracts.find(key);
+      if (contract == null) {
+        continue; // the job is damaged, and the scan skips it until the row is restored
+      }
+      boolean canRun = isSupported.test(contract);
       (canRun ? supported : unsupported).add(key);
       anySupported |= canRun;
     }

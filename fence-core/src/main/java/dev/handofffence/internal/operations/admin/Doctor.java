@@ -367,9 +367,21 @@ final class Doctor {
   private static List<Finding> integrityFindings(Connection connection) throws SQLException {
     List<Finding> findings = new ArrayList<>();
     for (String problem : IntegritySql.fullScan(connection)) {
-      String fix = problem.startsWith("Citus:") ? CITUS_FIX : INTEGRITY_FIX;
-      findings.add(new Views.Finding(problem, fix));
+      findings.add(new Views.Finding(problem, integrityFix(problem)));
     }
     return findings;
+  }
+
+  private static String integrityFix(String problem) {
+    String[] words = problem.split(" ", 3);
+    return switch (words[0]) {
+      case "Citus:" -> CITUS_FIX;
+      case "Job" ->
+          "Restore the row from a backup. Otherwise, check with the provider whether the job had its effect,"
+              + " then run SELECT durable.remove_damaged_job('"
+              + words[1]
+              + "') as the owner. Its key can then be enqueued again.";
+      default -> INTEGRITY_FIX;
+    };
   }
 }
