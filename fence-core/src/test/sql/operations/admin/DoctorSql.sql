@@ -107,6 +107,19 @@ where s.name in ('lock_timeout', 'statement_timeout',
 -- DoctorSql.SLOTS_BLOCKING_VACUUM
 select slot_name::text from pg_catalog.pg_replication_slots where age(xmin) > 100000 order by 1;
 
+-- DoctorSql.STUCK_WORKERS
+select durable.worker.display_name, durable.worker.overdue_jobs
+from durable.worker
+where (
+  durable.worker.overdue_jobs is not null
+  and durable.worker.worker_id in (
+    select durable.live_worker.worker_id
+    from durable.live_worker
+  )
+)
+order by durable.worker.display_name
+fetch next 10 rows only;
+
 -- DoctorSql.UNEXPECTED_LOCKS
 select distinct a.pid::bigint as pid, a.usename::text as role_name,
   coalesce('the lock of scope ' || s.scope_id, 'the epoch lock') as name
