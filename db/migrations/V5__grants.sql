@@ -147,6 +147,7 @@ FROM (VALUES
           ('operator', 'callback', 'SELECT', NULL),
           ('operator', 'claim_lock_key', 'EXECUTE', NULL),
           ('operator', 'check_server', 'EXECUTE', NULL),
+          ('operator', 'close_circuits', 'EXECUTE', NULL),
           ('operator', 'completion_event', 'DELETE', NULL),
           ('operator', 'completion_event', 'INSERT', NULL),
           ('operator', 'completion_event', 'SELECT', NULL),

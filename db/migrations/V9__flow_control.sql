@@ -6,6 +6,9 @@
 -- read a provider's state with a new snapshot after locking the provider.
 --
 -- In this file, scope key 0 means all scopes, and a limit of 0 means unlimited.
+--
+-- A provider that declares no circuit breaker has the default one, which counts only the failures of requests that
+-- cannot safely be repeated. It has a circuit for each scope and one for all scopes, and no rows until a send fails.
 SELECT durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
 SET LOCAL citus.enable_ddl_propagation = off;
 
@@ -54,6 +57,8 @@ CREATE TABLE durable.provider_state
     probes      integer NOT NULL DEFAULT 0,
     open_until  timestamptz,
     switched_at timestamptz,
+    resent_at   timestamptz,
+    failed_at   timestamptz,
     kept_until  timestamptz,
     failed_jobs uuid[]  NOT NULL DEFAULT '{}',
     CONSTRAINT provider_state_pk PRIMARY KEY (scope_key, provider)
@@ -73,6 +78,11 @@ COMMENT ON COLUMN durable.provider_state.open_until IS
     'Null if the circuit is closed, and in the past if it is half-open.';
 COMMENT ON COLUMN durable.provider_state.switched_at IS
     'When the circuit last opened or closed. Older attempts do not affect it.';
+COMMENT ON COLUMN durable.provider_state.resent_at IS 'When a job last spent its resend on a probe.';
+COMMENT ON COLUMN durable.provider_state.failed_at IS
+    'When the default circuit breaker last counted a failure. Null if it does not use this row.';
+
+CREATE INDEX provider_state_failed_idx ON durable.provider_state (provider, failed_at) WHERE failed_at IS NOT NULL;
 
 CREATE TABLE durable.pause
 (
@@ -163,6 +173,18 @@ $$;
 
 CREATE INDEX provider_contract_provider_idx ON durable.provider_contract (provider);
 
+CREATE FUNCTION durable.default_failure_threshold() RETURNS integer
+    LANGUAGE sql IMMUTABLE PARALLEL SAFE
+    RETURN 5;
+
+CREATE FUNCTION durable.default_cooldown() RETURNS interval
+    LANGUAGE sql IMMUTABLE PARALLEL SAFE
+    RETURN interval '30 seconds';
+
+CREATE FUNCTION durable.max_cooldown() RETURNS interval
+    LANGUAGE sql IMMUTABLE PARALLEL SAFE
+    RETURN interval '15 minutes';
+
 -- Returns the effective limits and the current state of a provider, or of one scope within it.
 --
 -- The rate limit is a token bucket. Its capacity (burst) is 5% of the rate, rounded up. The time to refill one token
@@ -170,7 +192,8 @@ CREATE INDEX provider_contract_provider_idx ON durable.provider_contract (provid
 -- even if the bucket starts full.
 CREATE FUNCTION durable.provider_bucket(of_provider text, of_scope bigint, moment timestamptz)
     RETURNS TABLE (concurrency integer, rate integer, period interval, burst integer, spacing float8,
-                   tokens_used float8, held_until timestamptz, open_until timestamptz, next_cooldown interval,
+                   tokens_used float8, held_until timestamptz, open_until timestamptz, cooldown interval,
+                   next_cooldown interval, next_resend_at timestamptz, declares_breaker boolean,
                    kept_until timestamptz)
     LANGUAGE plpgsql STABLE ROWS 1
     SET search_path = pg_catalog, pg_temp
@@ -181,9 +204,10 @@ BEGIN
     SELECT l.concurrency, l.rate, l.period, b.burst, t.spacing,
            greatest(0, least(s.tokens_used, b.burst) - date_part('epoch', moment - s.charged_at) / t.spacing),
            s.held_until,
-           CASE WHEN p.failure_threshold > 0 AND p.account_per_scope = (of_scope <> 0) THEN s.open_until END,
-           greatest(p.cooldown, least(p.cooldown * 2 ^ least(s.probes + 1, 20), interval '15 minutes')),
-           s.kept_until
+           CASE WHEN p.failure_threshold > 0 AND p.account_per_scope = (of_scope <> 0) THEN s.open_until
+                WHEN p.failure_threshold = 0 AND s.failed_at IS NOT NULL THEN s.open_until END,
+           c.cooldown, least(c.cooldown * 2 ^ least(s.probes + 1, 20), durable.max_cooldown()),
+           s.resent_at + durable.max_cooldown(), p.failure_threshold > 0, s.kept_until
     FROM durable.provider p
              LEFT JOIN durable.provider_state s ON s.scope_key = of_scope AND s.provider = of_provider,
          LATERAL (SELECT coalesce(s.concurrency, CASE of_scope WHEN 0 THEN p.concurrency ELSE p.scope_concurrency END),
@@ -191,8 +215,69 @@ BEGIN
                          coalesce(s.period, CASE of_scope WHEN 0 THEN p.period ELSE p.scope_period END))
              AS l (concurrency, rate, period),
          LATERAL (SELECT (nullif(l.rate, 0) + 19) / 20) AS b (burst),
-         LATERAL (SELECT date_part('epoch', l.period) / (l.rate - b.burst + 1)) AS t (spacing)
+         LATERAL (SELECT date_part('epoch', l.period) / (l.rate - b.burst + 1)) AS t (spacing),
+         LATERAL (SELECT coalesce(nullif(p.cooldown, '0'), durable.default_cooldown())) AS c (cooldown)
     WHERE p.provider = of_provider;
+END
+$$;
+
+-- Returns the due jobs of a contract whose next request is not their resend. It sets no search_path, so that the
+-- planner can inline it.
+CREATE FUNCTION durable.probe_candidates(of_contract bigint)
+    RETURNS TABLE (scope_key bigint, rank smallint, due_at timestamptz, work_id uuid)
+    LANGUAGE sql STABLE
+AS
+$$
+    SELECT d.scope_key, d.rank, d.due_at, d.work_id
+    FROM durable.dispatch d
+    WHERE d.state = 'ready' AND NOT d.blocked AND NOT d.moved
+      AND d.failover_no = (SELECT t.failover_no FROM durable.latest_failover t)
+      AND CASE WHEN d.due_at > d.horizon THEN d.due_at ELSE '-infinity' END = '-infinity'
+      AND d.contract_key = of_contract AND d.due_at <= pg_catalog.now()
+      AND (d.resend_from <= pg_catalog.now()) IS NOT TRUE
+$$;
+
+-- Returns whether a job can probe a circuit without spending its resend. The search jumps over the scopes that are
+-- paused or whose own circuit is open.
+CREATE FUNCTION durable.has_probe(of_provider text, of_scope bigint, except_jobs uuid[],
+                                  only_contract bigint DEFAULT NULL) RETURNS boolean
+    LANGUAGE plpgsql STABLE
+    SET search_path = pg_catalog, pg_temp
+    SET enable_seqscan = off
+    SET jit = off
+AS
+$$
+DECLARE
+    first_scope constant bigint := coalesce(nullif(of_scope, 0), -9223372036854775808);
+    last_scope constant  bigint := coalesce(nullif(of_scope, 0), 9223372036854775807);
+    scope                bigint;
+    c                    record;
+BEGIN
+    FOR c IN
+        SELECT k.contract_key, k.name
+        FROM durable.provider_contract m
+                 JOIN durable.contract k ON k.name = m.contract_name
+        WHERE m.provider = of_provider AND (k.contract_key <> only_contract) IS NOT TRUE
+          AND NOT EXISTS (SELECT FROM durable.matching_pauses(of_provider, k.name, 0))
+        LOOP
+            scope := first_scope;
+            LOOP
+                SELECT d.scope_key INTO scope
+                FROM durable.probe_candidates(c.contract_key) d
+                WHERE d.scope_key BETWEEN scope AND last_scope AND d.work_id <> ALL (except_jobs)
+                ORDER BY d.scope_key
+                LIMIT 1;
+                EXIT WHEN NOT FOUND;
+                IF NOT EXISTS (SELECT FROM durable.matching_pauses(of_provider, c.name, scope))
+                    AND NOT EXISTS (SELECT FROM durable.provider_bucket(of_provider, scope, now()) b
+                                    WHERE of_scope = 0 AND b.open_until > now()) THEN
+                    RETURN true;
+                END IF;
+                EXIT WHEN scope = last_scope;
+                scope := scope + 1;
+            END LOOP;
+        END LOOP;
+    RETURN false;
 END
 $$;
 
@@ -201,7 +286,11 @@ $$;
 --
 -- Claims pass lock = true. If a limit applies, the function then locks the provider and evaluates the limit again. If
 -- another transaction holds the lock, it returns 0 instead of waiting.
+--
+-- A job whose resend fails needs an operator, so a circuit spends at most one resend per maximum cooldown. The default
+-- circuit breaker exists to avoid unknown effects, so it delays no lookup.
 CREATE FUNCTION durable.provider_allowance(of_provider text, of_scope bigint, lock boolean,
+                                           for_lookup boolean DEFAULT false,
                                            OUT allowed integer, OUT reason text, OUT until timestamptz)
     LANGUAGE plpgsql STRICT
     SET search_path = pg_catalog, pg_temp
@@ -214,6 +303,13 @@ DECLARE
     b      record;
 BEGIN
     SELECT * INTO b FROM durable.provider_bucket(of_provider, of_scope, moment);
+    IF for_lookup AND NOT b.declares_breaker THEN
+        b.open_until := NULL;
+    ELSIF NOT for_lookup AND b.open_until < b.next_resend_at AND b.next_resend_at > moment THEN
+        IF NOT durable.has_probe(of_provider, of_scope, '{}') THEN
+            b.open_until := b.next_resend_at;
+        END IF;
+    END IF;
     allowed := 0;
     IF b.open_until > greatest(moment, b.held_until) THEN
         reason := 'circuit_open';
@@ -226,7 +322,8 @@ BEGIN
         until := moment + make_interval(secs => (b.tokens_used - b.burst + 1) * b.spacing);
     ELSIF lock AND (b.concurrency > 0 OR b.rate > 0 OR b.open_until IS NOT NULL) THEN
         IF pg_try_advisory_xact_lock(durable.provider_lock_key(of_provider)) THEN
-            SELECT * INTO allowed, reason, until FROM durable.provider_allowance(of_provider, of_scope, false);
+            SELECT * INTO allowed, reason, until
+            FROM durable.provider_allowance(of_provider, of_scope, false, for_lookup);
         ELSE
             reason := 'locked';
             until := moment + interval '5 milliseconds';
@@ -249,8 +346,10 @@ $$;
 --
 -- The best probe is the newest job that has not failed. Without one, the result is '-infinity', which selects the job
 -- that has been due longest. If the provider has a better probe elsewhere, the result is 'infinity' instead, so that
--- the worker moves on. That preference ends after another cooldown, because the better job may be paused or have no
--- worker.
+-- the worker moves on. That preference ends after another cooldown, because the better job may have no worker.
+--
+-- A claim that is given a time skips resends. The result is null if a resend has to be the probe. A job of another
+-- contract prevents that only for the maximum cooldown, again because it may have no worker.
 CREATE FUNCTION durable.probe_start(of_provider text, of_contract bigint, of_scope bigint, of_rank smallint)
     RETURNS timestamptz
     LANGUAGE plpgsql STRICT
@@ -263,38 +362,53 @@ DECLARE
     circuit record;
     newest  timestamptz;
 BEGIN
-    SELECT s.scope_key, s.failed_jobs, s.open_until + p.cooldown AS prefer_until, t.failover_no INTO circuit
-    FROM durable.provider p, durable.provider_state s, durable.latest_failover t
-    WHERE p.provider = of_provider AND p.failure_threshold > 0
-      AND s.provider = of_provider AND s.scope_key = CASE WHEN p.account_per_scope THEN of_scope ELSE 0 END
-      AND s.open_until IS NOT NULL;
+    -- If both circuits are half-open, the one for all scopes chooses.
+    SELECT s.scope_key, s.failed_jobs, b.cooldown, clock_timestamp() - b.open_until AS waited,
+           max(b.next_resend_at) OVER () AS next_resend_at INTO circuit
+    FROM durable.provider_state s, durable.provider_bucket(of_provider, s.scope_key, now()) b
+    WHERE s.scope_key IN (0, of_scope) AND s.provider = of_provider
+      AND s.open_until IS NOT NULL AND b.open_until IS NOT NULL
+    ORDER BY s.scope_key <> 0
+    LIMIT 1;
     IF NOT FOUND THEN
         RETURN NULL;
     END IF;
     SELECT d.due_at INTO newest
-    FROM durable.dispatch_queue d
-    WHERE d.state = 'ready' AND NOT d.blocked AND NOT d.moved AND d.failover_no = circuit.failover_no
-      AND d.deferred_until = '-infinity'
-      AND d.contract_key = of_contract AND d.scope_key = of_scope AND d.rank = of_rank AND d.due_at <= now()
-      AND d.work_id <> ALL (circuit.failed_jobs)
+    FROM durable.probe_candidates(of_contract) d
+    WHERE d.scope_key = of_scope AND d.rank = of_rank AND d.work_id <> ALL (circuit.failed_jobs)
     ORDER BY d.due_at DESC
     LIMIT 1;
-    IF FOUND OR circuit.prefer_until <= clock_timestamp() THEN
-        RETURN coalesce(newest, '-infinity');
+    IF FOUND THEN
+        RETURN newest;
+    ELSIF circuit.waited < circuit.cooldown
+        AND durable.has_probe(of_provider, circuit.scope_key, circuit.failed_jobs) THEN
+        RETURN 'infinity';
+    ELSIF EXISTS (SELECT FROM durable.probe_candidates(of_contract) d
+                  WHERE d.scope_key = of_scope AND d.rank = of_rank) THEN
+        RETURN '-infinity';
+    ELSIF circuit.next_resend_at > clock_timestamp()
+        OR durable.has_probe(of_provider, circuit.scope_key, '{}',
+                             CASE WHEN circuit.waited >= durable.max_cooldown() THEN of_contract END) THEN
+        RETURN 'infinity';
     END IF;
-    PERFORM
-    FROM durable.provider_contract m
-             JOIN durable.contract c ON c.name = m.contract_name,
-         LATERAL (SELECT
-                  FROM durable.dispatch_queue d
-                  WHERE d.state = 'ready' AND NOT d.blocked AND NOT d.moved AND d.failover_no = circuit.failover_no
-                    AND d.deferred_until = '-infinity' AND d.contract_key = c.contract_key
-                    AND circuit.scope_key IN (0, d.scope_key) AND d.due_at <= now()
-                    AND d.work_id <> ALL (circuit.failed_jobs)
-                  LIMIT 1) better
-    WHERE m.provider = of_provider
-    LIMIT 1;
-    RETURN CASE WHEN FOUND THEN 'infinity' ELSE '-infinity' END;
+    RETURN NULL;
+END
+$$;
+
+-- Returns whether a default provider can delay the jobs of some scopes. If not, claims treat its contract as having no
+-- provider, so that a past failure or another scope's outage does not slow them down.
+CREATE FUNCTION durable.may_delay(of_provider text, scopes bigint[]) RETURNS boolean
+    LANGUAGE plpgsql STABLE
+    SET search_path = pg_catalog, pg_temp
+    SET enable_seqscan = off
+    SET jit = off
+AS
+$$
+BEGIN
+    RETURN EXISTS (SELECT FROM durable.provider_state s
+                   WHERE s.scope_key = ANY (scopes || 0::bigint) AND s.provider = of_provider
+                     AND (s.rate IS NOT NULL OR s.open_until IS NOT NULL OR s.held_until > now()))
+        OR EXISTS (SELECT FROM durable.provider p WHERE p.provider = of_provider AND p.declaration IS NOT NULL);
 END
 $$;
 
@@ -335,7 +449,10 @@ BEGIN
     IF cardinality(pauses) = max_read THEN
         pauses := ARRAY(SELECT x FROM durable.pause x WHERE x.scope_key = ANY (scopes || 0::bigint));
     END IF;
-    members := (SELECT jsonb_object_agg(m.contract_name, m.provider) FROM durable.provider_contract m);
+    members := (SELECT jsonb_object_agg(m.contract_name, m.provider)
+                FROM durable.provider_contract m
+                WHERE (m.contract_name = ANY (contracts)
+                    AND (m.declaration IS NOT NULL OR durable.may_delay(m.provider, scopes))) IS TRUE);
     IF cardinality(pauses) = 0 AND members IS NULL THEN
         RETURN;
     END IF;
@@ -404,8 +521,8 @@ $$;
 --
 -- If the circuit is half-open, the claimed job becomes the probe and the circuit opens again immediately. A successful
 -- probe closes it. If the probe's worker crashes, another probe follows after the cooldown. The cooldown doubles unless
--- the job has failed before. The job counts as failed from now on, because it may end without a response and would then
--- be chosen again.
+-- the job has failed before or spends its resend. The job counts as failed from now on, because it may end without a
+-- response and would then be chosen again.
 CREATE FUNCTION durable.charge_claims(contracts text[]) RETURNS void
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
@@ -415,6 +532,7 @@ DECLARE
     moment constant timestamptz := clock_timestamp();
     own constant    xid         := pg_current_xact_id_if_assigned()::xid;
     b               record;
+    is_resend       boolean;
 BEGIN
     FOR b IN
         SELECT *
@@ -435,16 +553,16 @@ BEGIN
             VALUES (b.scope, b.provider, b.tokens_used + b.jobs, moment)
             ON CONFLICT (scope_key, provider) DO UPDATE SET tokens_used = excluded.tokens_used, charged_at = moment;
             IF b.open_until <= moment THEN
-                UPDATE durable.provider_state s
-                SET open_until = moment + CASE WHEN b.probe_id = ANY (s.failed_jobs) THEN p.cooldown
-                                               ELSE b.next_cooldown END,
-                    probes     = s.probes + (b.probe_id <> ALL (s.failed_jobs))::integer,
-                    failed_jobs = (b.probe_id || array_remove(s.failed_jobs, b.probe_id))[:50]
-                FROM durable.provider p
-                WHERE s.scope_key = b.scope AND s.provider = b.provider AND s.open_until IS NOT NULL
-                  AND p.provider = b.provider;
                 UPDATE durable.dispatch SET probe = true
-                WHERE scope_key = b.probe_scope AND work_id = b.probe_id;
+                WHERE scope_key = b.probe_scope AND work_id = b.probe_id
+                RETURNING (resend_from <= moment) IS TRUE INTO is_resend;
+                UPDATE durable.provider_state s
+                SET open_until  = moment + CASE WHEN is_resend OR b.probe_id = ANY (s.failed_jobs) THEN b.cooldown
+                                                ELSE b.next_cooldown END,
+                    probes      = s.probes + (NOT is_resend AND b.probe_id <> ALL (s.failed_jobs))::integer,
+                    resent_at   = CASE WHEN is_resend THEN moment ELSE s.resent_at END,
+                    failed_jobs = (b.probe_id || array_remove(s.failed_jobs, b.probe_id))[:50]
+                WHERE s.scope_key = b.scope AND s.provider = b.provider AND s.open_until IS NOT NULL;
             END IF;
         END LOOP;
 END
@@ -498,7 +616,7 @@ BEGIN
     END IF;
     FOREACH scope IN ARRAY ARRAY [0, of_scope]
         LOOP
-            SELECT * INTO a FROM durable.provider_allowance(c.provider, scope, true);
+            SELECT * INTO a FROM durable.provider_allowance(c.provider, scope, true, for_lookup => true);
             IF a.reason = 'concurrency_limit' THEN
                 moment := clock_timestamp();
                 INSERT INTO durable.provider_state (scope_key, provider, kept_until)
@@ -652,10 +770,71 @@ SELECT EXISTS (SELECT FROM durable.pause x WHERE x.provider = of_provider)
            OR EXISTS (SELECT FROM durable.provider_state s WHERE s.provider = of_provider AND s.rate IS NOT NULL)
 $$;
 
+-- Counts a failed send against a circuit, and returns the number of consecutive failures. Returns null if the circuit
+-- ignores the failure. The caller holds the provider lock.
+CREATE FUNCTION durable.count_failure(of_provider text, of_scope bigint, job uuid, claimed_at timestamptz)
+    RETURNS integer
+    LANGUAGE plpgsql
+    SET search_path = pg_catalog, pg_temp
+AS
+$$
+DECLARE
+    moment constant timestamptz := clock_timestamp();
+    breaker         record;
+    counted         integer;
+BEGIN
+    SELECT coalesce(nullif(p.failure_threshold, 0), durable.default_failure_threshold()) AS threshold,
+           coalesce(nullif(p.cooldown, '0'), durable.default_cooldown()) AS cooldown,
+           p.failure_threshold = 0 AS is_default INTO breaker
+    FROM durable.provider p
+    WHERE p.provider = of_provider;
+    INSERT INTO durable.provider_state AS s (scope_key, provider, failed_jobs, failed_at)
+    VALUES (of_scope, of_provider, ARRAY [job], CASE WHEN breaker.is_default THEN moment END)
+    ON CONFLICT (scope_key, provider) DO UPDATE
+        SET failed_jobs = (job || s.failed_jobs)[:50], failed_at = excluded.failed_at
+        WHERE job <> ALL (s.failed_jobs);
+    IF FOUND THEN
+        UPDATE durable.provider_state
+        SET failures    = failures + 1,
+            open_until  = CASE WHEN failures + 1 >= breaker.threshold THEN moment + breaker.cooldown END,
+            switched_at = CASE WHEN failures + 1 >= breaker.threshold THEN moment ELSE switched_at END
+        WHERE scope_key = of_scope AND provider = of_provider AND open_until IS NULL
+          AND (claimed_at < switched_at) IS NOT TRUE
+        RETURNING failures INTO counted;
+    END IF;
+    RETURN counted;
+END
+$$;
+
+-- Deletes some of the default circuit breaker's rows that have not been used for a day. It runs whenever a scope begins
+-- to fail, so the table grows only with the scopes that have failed recently. The caller holds the provider lock.
+CREATE FUNCTION durable.forget_failures(of_provider text) RETURNS void
+    LANGUAGE plpgsql
+    SET search_path = pg_catalog, pg_temp
+    SET enable_seqscan = off
+    SET jit = off
+AS
+$$
+DECLARE
+    cutoff constant timestamptz := now() - interval '1 day';
+BEGIN
+    DELETE FROM durable.provider_state
+    WHERE provider = of_provider
+      AND scope_key = ANY (ARRAY(SELECT s.scope_key
+                                 FROM durable.provider_state s
+                                          JOIN durable.provider p USING (provider)
+                                 WHERE s.provider = of_provider AND s.failed_at < cutoff AND s.scope_key <> 0
+                                   AND p.scope_rate = 0 AND s.rate IS NULL
+                                   AND (greatest(s.open_until, s.held_until, s.kept_until) > cutoff) IS NOT TRUE
+                                 ORDER BY s.failed_at
+                                 LIMIT 10));
+END
+$$;
+
 -- Updates holds and circuit breakers from a batch of provider responses. The worker calls it before recording the
--- outcomes, because responses of ended claims are ignored. Each response is a success, a failure or a Retry-After
--- delay. Successes of a healthy provider need no lock and no write.
-CREATE FUNCTION durable.record_responses(scopes bigint[], ids uuid[], generations integer[], failed boolean[],
+-- outcomes, because responses of ended claims are ignored. The kinds are those of the Java enum ProviderResponse.Kind.
+-- Successes of a healthy provider need no lock and no write.
+CREATE FUNCTION durable.record_responses(scopes bigint[], ids uuid[], generations integer[], kinds text[],
                                          retry_after_micros bigint[]) RETURNS void
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp
@@ -663,62 +842,95 @@ CREATE FUNCTION durable.record_responses(scopes bigint[], ids uuid[], generation
 AS
 $$
 DECLARE
-    r record;
+    r       record;
+    p       durable.provider;
+    account bigint;
 BEGIN
+    IF NOT kinds && '{failed,failed_unrepeatable,throttled}' THEN
+        PERFORM FROM durable.provider_state WHERE scope_key = ANY (scopes || 0::bigint) AND failures > 0;
+        IF NOT FOUND THEN
+            RETURN;
+        END IF;
+    END IF;
     FOR r IN
-        SELECT g.id, g.failure, g.micros, j.*
-        FROM unnest(scopes, ids, generations, failed, retry_after_micros)
-                 WITH ORDINALITY AS g (scope, id, generation, failure, micros, n),
-             LATERAL (SELECT d.leased_at, coalesce(p.provider, c.name) AS provider, p.failure_threshold, p.cooldown,
-                             CASE WHEN p.account_per_scope THEN d.scope_key ELSE 0 END AS account
+        SELECT g.scope, g.id, g.kind, g.micros, j.*
+        FROM unnest(scopes, ids, generations, kinds, retry_after_micros)
+                 WITH ORDINALITY AS g (scope, id, generation, kind, micros, n),
+             LATERAL (SELECT d.leased_at, d.probe, coalesce(m.provider, c.name) AS provider, x.failure_threshold
                       FROM durable.dispatch d
                                JOIN durable.contract c USING (contract_key)
                                LEFT JOIN durable.provider_contract m ON m.contract_name = c.name
-                               LEFT JOIN durable.provider p USING (provider)
+                               LEFT JOIN durable.provider x USING (provider)
                       WHERE d.scope_key = g.scope AND d.work_id = g.id
                         AND (d.state = 'leased' AND d.lease_generation = g.generation) IS TRUE
                       OFFSET 0) j
-        WHERE g.micros IS NOT NULL OR j.failure_threshold > 0
+        WHERE CASE WHEN g.kind IN ('not_sent', 'failed_before_send') THEN j.probe
+                   WHEN g.kind = 'failed' THEN j.failure_threshold > 0
+                   ELSE true END
         ORDER BY j.provider, g.n
         LOOP
-            CONTINUE WHEN r.micros IS NULL AND NOT r.failure AND NOT EXISTS (
+            CONTINUE WHEN r.kind = 'answered' AND NOT EXISTS (
                 SELECT FROM durable.provider_state
-                WHERE scope_key = r.account AND provider = r.provider AND failures > 0);
+                WHERE scope_key IN (0, r.scope) AND provider = r.provider AND failures > 0);
             PERFORM pg_advisory_xact_lock(durable.provider_lock_key(r.provider));
             IF r.failure_threshold IS NULL THEN
                 PERFORM durable.add_default_provider(r.provider);
             END IF;
-            INSERT INTO durable.provider_state (scope_key, provider)
-            VALUES (r.account, r.provider)
-            ON CONFLICT DO NOTHING;
-            IF r.micros IS NOT NULL THEN
+            SELECT * INTO p FROM durable.provider WHERE provider = r.provider;
+            CONTINUE WHEN NOT FOUND; -- the contract has just moved to another provider
+            account := CASE WHEN p.account_per_scope THEN r.scope ELSE 0 END;
+            IF r.kind = 'throttled' THEN
+                INSERT INTO durable.provider_state AS s (scope_key, provider, held_until)
+                VALUES (account, r.provider,
+                        clock_timestamp() + least(r.micros * interval '1 microsecond', interval '1 hour'))
+                ON CONFLICT (scope_key, provider) DO UPDATE
+                    SET held_until = greatest(s.held_until, excluded.held_until);
+            ELSIF r.kind = 'answered' THEN
                 UPDATE durable.provider_state
-                SET held_until = greatest(
-                    held_until, clock_timestamp() + least(r.micros * interval '1 microsecond', interval '1 hour'))
-                WHERE scope_key = r.account AND provider = r.provider;
-            ELSIF r.failure THEN
-                UPDATE durable.provider_state
-                SET failed_jobs = (r.id || failed_jobs)[:50]
-                WHERE scope_key = r.account AND provider = r.provider AND r.id <> ALL (failed_jobs);
-                CONTINUE WHEN NOT FOUND;
-                UPDATE durable.provider_state
-                SET failures    = failures + 1,
-                    open_until  = CASE WHEN failures + 1 >= r.failure_threshold THEN clock_timestamp() + r.cooldown END,
-                    switched_at = CASE WHEN failures + 1 >= r.failure_threshold THEN clock_timestamp()
-                                       ELSE switched_at END
-                WHERE scope_key = r.account AND provider = r.provider AND open_until IS NULL
-                  AND (r.leased_at < switched_at) IS NOT TRUE;
-            ELSE
-                UPDATE durable.provider_state
-                SET failures = 0, probes = 0, open_until = NULL,
+                SET failures = 0, probes = 0, open_until = NULL, resent_at = NULL,
                     switched_at = CASE WHEN open_until IS NULL THEN switched_at ELSE clock_timestamp() END
-                WHERE scope_key = r.account AND provider = r.provider AND (r.leased_at < switched_at) IS NOT TRUE;
+                WHERE scope_key IN (0, r.scope) AND provider = r.provider AND failures > 0
+                  AND (r.leased_at < switched_at) IS NOT TRUE;
+            ELSIF r.kind IN ('not_sent', 'failed_before_send') THEN
+                -- The probe has tested nothing and spent no resend. Unless it failed, the next one need not wait.
+                UPDATE durable.provider_state
+                SET open_until = CASE r.kind WHEN 'not_sent' THEN clock_timestamp() ELSE open_until END,
+                    resent_at  = CASE WHEN resent_at < r.leased_at THEN resent_at END
+                WHERE scope_key IN (0, r.scope) AND provider = r.provider AND open_until IS NOT NULL
+                  AND failed_jobs[1] = r.id;
+            ELSIF p.failure_threshold > 0 THEN
+                PERFORM durable.count_failure(r.provider, account, r.id, r.leased_at);
+            ELSIF durable.count_failure(r.provider, r.scope, r.id, r.leased_at) = 1 THEN
+                -- The circuit for all scopes counts only the first failure of each scope.
+                PERFORM durable.count_failure(r.provider, 0, r.id, r.leased_at) WHERE NOT p.account_per_scope;
+                PERFORM durable.forget_failures(r.provider);
             END IF;
         END LOOP;
 EXCEPTION
     -- If a provider stays locked, skip the update so that the worker can still record the outcomes. Later responses
     -- will update the provider's state.
     WHEN lock_not_available THEN NULL;
+END
+$$;
+
+-- Closes a provider's circuit for one scope, or all of its circuits, and returns whether one was open. The caller holds
+-- the provider lock.
+CREATE FUNCTION durable.close_circuits(of_provider text, of_scope bigint) RETURNS boolean
+    LANGUAGE plpgsql SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+AS
+$$
+BEGIN
+    UPDATE durable.provider_state
+    SET failures = 0, probes = 0, open_until = NULL, resent_at = NULL, switched_at = clock_timestamp()
+    WHERE provider = of_provider AND of_scope IN (0, scope_key) AND open_until IS NOT NULL;
+    IF NOT FOUND THEN
+        RETURN false;
+    END IF;
+    -- A scope that keeps failing would otherwise count once more toward the circuit for all scopes.
+    UPDATE durable.provider_state SET failures = 0
+    WHERE scope_key = 0 AND provider = of_provider AND open_until IS NULL;
+    RETURN true;
 END
 $$;
 

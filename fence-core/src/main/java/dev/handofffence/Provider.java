@@ -19,12 +19,18 @@ import java.time.Duration;
  * settings then apply to all workers and to jobs that are already enqueued. To remove a limit or
  * the circuit breaker, declare the provider without that setting.
  *
+ * <p>{@link ProviderSafety#RECONCILE_BEFORE_RETRY} and {@link ProviderSafety#MANUAL_RESOLUTION}
+ * contracts have a default circuit breaker, even without a provider. It opens for a scope after
+ * five consecutive failures, with a cooldown of 30 seconds. It opens for all scopes if five scopes
+ * begin to fail with no success in between, unless each has {@linkplain #accountPerScope its own
+ * account}. It does not delay reconcilers.
+ *
  * @see WorkContract#provider(Provider)
  */
 public sealed interface Provider permits DefaultProvider {
 
   /**
-   * Creates a provider without limits or a circuit breaker.
+   * Creates a provider that declares no limits and no circuit breaker.
    *
    * @param name 1 to 200 characters from {@code A-Z a-z 0-9 . _ : -}
    * @return the provider
@@ -63,8 +69,8 @@ public sealed interface Provider permits DefaultProvider {
    * Enables a circuit breaker, which keeps workers from claiming this provider's jobs after
    * consecutive failed sends. A send has failed if it ends in a retry or an ambiguous outcome.
    * After the cooldown, one job runs as a probe. If the probe fails, the cooldown doubles, up to 15
-   * minutes. A failed probe does not count toward the job's maximum number of attempts. Default: no
-   * circuit breaker.
+   * minutes. A failed probe does not count toward the job's maximum number of attempts. This
+   * replaces the {@linkplain Provider default circuit breaker}, and also delays reconcilers.
    *
    * @param failureThreshold the number of consecutive failures, 1 to 10,000
    * @param cooldown the time until the first probe, 100 ms to 15 minutes
@@ -85,10 +91,10 @@ public sealed interface Provider permits DefaultProvider {
   /** {@return the provider name} */
   String name();
 
-  /** {@return the number of failures that opens the circuit, or 0 without a circuit breaker} */
+  /** {@return the number of failures that opens the circuit, or 0 if none is declared} */
   int failureThreshold();
 
-  /** {@return the time until the first probe, or zero without a circuit breaker} */
+  /** {@return the time until the first probe, or zero if no circuit breaker is declared} */
   Duration cooldown();
 
   /** {@return whether each scope has its own account} */

@@ -33,5 +33,9 @@ public record ClaimBatch(List<ClaimedWork> jobs, List<Allotment> allotments, lon
     public boolean isPaused() {
       return "paused".equals(reason);
     }
+
+    public boolean isOpenInOneScope() {
+      return "circuit_open".equals(reason) && !allScopes;
+    }
   }
 }

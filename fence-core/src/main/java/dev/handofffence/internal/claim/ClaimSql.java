@@ -190,11 +190,13 @@ final class ClaimSql {
 
   /** Returns the earliest due time to claim from the current partition. */
   private static Field<Instant> start() {
-    return coalesce(
-        field(
-            "({0}::timestamptz[])[{1}]",
-            SQLDataType.INSTANT, PROBE_STARTS, PARTITIONS.ordinality()),
-        Times.since1970(CURSOR_SECONDS.field()));
+    return coalesce(probeStart(), Times.since1970(CURSOR_SECONDS.field()));
+  }
+
+  /** Null unless the current partition must supply a probe that is not a resend. */
+  private static Field<Instant> probeStart() {
+    return field(
+        "({0}::timestamptz[])[{1}]", SQLDataType.INSTANT, PROBE_STARTS, PARTITIONS.ordinality());
   }
 
   private static Statement claim() {
@@ -305,6 +307,7 @@ final class ClaimSql {
             .and(candidate.DUE_AT.ge(column(scan, start)))
             .and(candidate.DUE_AT.le(SessionSettings.function("now", SQLDataType.INSTANT)))
             .and(mayStart(candidate))
+            .and(isNotTrue(candidate.RESEND_FROM.le(NOW)).or(probeStart().isNull()))
             .orderBy(candidate.DUE_AT)
             .limit(quota())
             .forUpdate()

@@ -7,6 +7,7 @@ import dev.handofffence.generated.Routines;
 import dev.handofffence.generated.routines.RecordResponses;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
+import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.FunctionCall;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
@@ -31,14 +32,14 @@ final class ProviderSql {
   /** Stores providers and assigns contracts to them. Must follow the preamble. */
   static final Statement DECLARE = Statement.ofRows(select(PENDING).where(IS_USABLE));
 
-  private static final ArrayColumn<ProviderResponse, Boolean> FAILED =
-      ArrayColumn.of("response", "failed", SQLDataType.BOOLEAN, ProviderResponse::failed);
+  private static final ArrayColumn<ProviderResponse, String> KIND =
+      ArrayColumn.of("response", "kind", SQLDataType.CLOB, r -> Enums.text(r.kind()));
   private static final ArrayColumn<ProviderResponse, Long> RETRY_AFTER =
       ArrayColumn.of(
           "response", "retry_after", SQLDataType.BIGINT, r -> ArrayColumn.micros(r.retryAfter()));
 
   private static final LeaseBatchSql<ProviderResponse> BATCH =
-      new LeaseBatchSql<>("response", ProviderResponse::claim, List.of(FAILED, RETRY_AFTER));
+      new LeaseBatchSql<>("response", ProviderResponse::claim, List.of(KIND, RETRY_AFTER));
 
   static final ArrayTable<ProviderResponse> RESPONSES = BATCH.rows;
 
@@ -51,7 +52,7 @@ final class ProviderSql {
                           .set(RecordResponses.SCOPES, BATCH.scopeKey.parameter())
                           .set(RecordResponses.IDS, BATCH.workId.parameter())
                           .set(RecordResponses.GENERATIONS, BATCH.generation.parameter())
-                          .set(RecordResponses.FAILED, FAILED.parameter())
+                          .set(RecordResponses.KINDS, KIND.parameter())
                           .set(RecordResponses.RETRY_AFTER_MICROS, RETRY_AFTER.parameter())
                           .build())
                   .where(IS_USABLE)));

@@ -1,7 +1,9 @@
 package dev.handofffence.internal.worker;
 
+import dev.handofffence.internal.claim.Claim;
 import dev.handofffence.internal.claim.ClaimBatch;
 import dev.handofffence.internal.claim.Partition;
+import dev.handofffence.internal.claim.ProviderResponse;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -11,7 +13,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * Remembers which partitions must wait because of flow control, so that a worker does not keep
  * trying to claim their jobs. This is only a cache: the database enforces every limit and pause.
- * Only {@link #hasProvider}, {@link #release} and the methods about restrictions are thread-safe.
+ * Only {@link #hasProvider}, {@link #observe}, {@link #release} and the methods about restrictions
+ * are thread-safe.
  */
 final class FlowWaits {
 
@@ -27,6 +30,14 @@ final class FlowWaits {
   /** The scope key of a wait that applies to every scope. */
   private static final long ALL_SCOPES = 0;
 
+  /**
+   * This many failures can open the default circuit. More claims would only add unknown effects.
+   */
+  private static final int MAX_UNRECORDED_FAILURES = 5;
+
+  /** How long a failure that cannot be recorded, as for a locked job, delays other claims. */
+  private static final long MAX_RECORDING_NANOS = TimeUnit.SECONDS.toNanos(5);
+
   /** The provider names by contract key. */
   private final Map<Long, String> providers = new ConcurrentHashMap<>();
 
@@ -36,18 +47,31 @@ final class FlowWaits {
    */
   private final Map<String, Long> restrictedAt = new ConcurrentHashMap<>();
 
+  /**
+   * The time of each contract's latest {@link Failure} within the last second. It restricts even a
+   * contract without a provider.
+   */
+  private final Map<Long, Long> failedAt = new ConcurrentHashMap<>();
+
+  /** The failed sends that cannot safely be repeated, and that the store does not know of yet. */
+  private final Map<Claim, Failure> unrecorded = new ConcurrentHashMap<>();
+
+  private record Failure(long contractKey, long at) {}
+
   /** The partitions in which a lease has ended since the last {@link #refresh}. */
   private final Set<Partition> released = ConcurrentHashMap.newKeySet();
 
   private final Map<Key, Long> waitUntil = new HashMap<>();
 
   /**
-   * Identifies a wait: either a contract is paused, or a provider is blocked by a limit, a hold or
-   * a circuit breaker.
+   * Identifies a wait: a contract is paused or its failures are being recorded, or a provider is
+   * blocked by a limit, a hold or a circuit breaker.
    */
   private sealed interface Key {}
 
   private record Paused(long contractKey, long scopeKey) implements Key {}
+
+  private record Failing(long contractKey) implements Key {}
 
   private record Limited(String provider, long scopeKey) implements Key {}
 
@@ -61,11 +85,25 @@ final class FlowWaits {
 
   /** Whether the contract's provider has a limit, or has recently failed or been blocked. */
   boolean isRestricted(long contractKey) {
-    return restrictedAt.containsKey(providerOf(contractKey));
+    return restrictedAt.containsKey(providerOf(contractKey)) || failedAt.containsKey(contractKey);
   }
 
   boolean wasRestrictedAfter(long contractKey, long time) {
-    return restrictedAt.getOrDefault(providerOf(contractKey), time) - time > 0;
+    return restrictedAt.getOrDefault(providerOf(contractKey), time) - time > 0
+        || failedAt.getOrDefault(contractKey, time) - time > 0;
+  }
+
+  /** Reacts to a provider's response before the store has recorded it. */
+  void observe(long contractKey, ProviderResponse response, long now) {
+    switch (response.kind()) {
+      case FAILED_UNREPEATABLE -> {
+        unrecorded.put(response.claim(), new Failure(contractKey, now));
+        failedAt.put(contractKey, now);
+        restrict(contractKey, now);
+      }
+      case FAILED, THROTTLED -> restrict(contractKey, now);
+      case ANSWERED, FAILED_BEFORE_SEND, NOT_SENT -> {}
+    }
   }
 
   /** Marks the contract's provider as restricted, if it has one. */
@@ -83,17 +121,20 @@ final class FlowWaits {
    */
   void recordProvider(long contractKey, ClaimBatch.Allotment allotment, long sentAt) {
     String provider = allotment.provider();
-    if (provider == null) {
-      return;
-    }
-    boolean isNew = providers.put(contractKey, provider) == null;
-    // The limits of a paused partition are not evaluated.
-    if (allotment.isRestricted() || (allotment.isPaused() && isNew)) {
+    boolean isNew = provider != null && providers.put(contractKey, provider) == null;
+    // Neither wait reveals whether the provider has limits, or says anything about other scopes.
+    boolean isUnknown = allotment.isPaused() || allotment.isOpenInOneScope();
+    if (isUnknown ? isNew : allotment.isRestricted()) {
       restrict(contractKey, sentAt);
-    } else if (!allotment.isPaused()) {
-      restrictedAt.computeIfPresent(
-          provider, (name, at) -> sentAt - at > RECHECK_NANOS ? null : at);
+    } else if (!isUnknown) {
+      recordUnrestricted(contractKey, sentAt);
     }
+  }
+
+  /** Like {@link #recordProvider}, for a partition to which no flow control applies. */
+  void recordUnrestricted(long contractKey, long sentAt) {
+    restrictedAt.computeIfPresent(
+        providerOf(contractKey), (name, at) -> sentAt - at > RECHECK_NANOS ? null : at);
   }
 
   private String providerOf(long contractKey) {
@@ -104,8 +145,9 @@ final class FlowWaits {
    * Records that an attempt in the partition has ended, and with it the attempt's lease. Returns
    * whether that may allow another claim.
    */
-  boolean release(Partition partition) {
-    return hasProvider(partition.contractKey()) && released.add(partition);
+  boolean release(Partition partition, Claim claim) {
+    boolean hasFailed = !unrecorded.isEmpty() && unrecorded.remove(claim) != null;
+    return (hasFailed || hasProvider(partition.contractKey())) && released.add(partition);
   }
 
   /** Whether a lease has ended since the last {@link #refresh}. */
@@ -115,7 +157,7 @@ final class FlowWaits {
 
   /** Whether any partition waits for a reason other than a pause. */
   boolean isLimited() {
-    return waitUntil.keySet().stream().anyMatch(Limited.class::isInstance);
+    return waitUntil.keySet().stream().anyMatch(key -> !(key instanceof Paused));
   }
 
   /** Remembers the flow control decision that a claim returned for a partition. */
@@ -146,11 +188,26 @@ final class FlowWaits {
       waitUntil.remove(limited(partition, partition.scopeKey()));
     }
     waitUntil.values().removeIf(until -> until - now <= 0);
+    failedAt.values().removeIf(at -> now - at > RECHECK_NANOS);
+    awaitUnrecordedFailures(now);
+  }
+
+  private void awaitUnrecordedFailures(long now) {
+    waitUntil.keySet().removeIf(Failing.class::isInstance);
+    unrecorded.values().removeIf(failure -> now - failure.at > MAX_RECORDING_NANOS);
+    Map<Long, Integer> counts = new HashMap<>();
+    for (Failure failure : unrecorded.values()) {
+      if (counts.merge(failure.contractKey, 1, Integer::sum) == MAX_UNRECORDED_FAILURES) {
+        waitUntil.put(new Failing(failure.contractKey), now + RECHECK_NANOS);
+      }
+    }
   }
 
   boolean isWaiting(Partition partition) {
     return !waitUntil.isEmpty()
-        && (isWaiting(partition, ALL_SCOPES) || isWaiting(partition, partition.scopeKey()));
+        && (isWaiting(partition, ALL_SCOPES)
+            || isWaiting(partition, partition.scopeKey())
+            || waitUntil.containsKey(new Failing(partition.contractKey())));
   }
 
   private boolean isWaiting(Partition partition, long scope) {

@@ -2,8 +2,14 @@ package dev.handofffence.internal.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.internal.claim.Claim;
 import dev.handofffence.internal.claim.ClaimBatch.Allotment;
+import dev.handofffence.internal.claim.Partition;
+import dev.handofffence.internal.claim.ProviderResponse;
+import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Tests when a provider counts as restricted, which turns off prefetching and outcome batching. */
@@ -43,7 +49,44 @@ class FlowWaitsTest {
     assertThat(waits.isRestricted(CHARGE)).isFalse();
   }
 
-  /** Releasing a probe would double the circuit's cooldown. */
+  @Test
+  void openCircuitOfOneScope_doesNotRestrictTheOthers() {
+    waits.recordProvider(CHARGE, LIMITED, 0);
+    waits.recordUnrestricted(CHARGE, 2 * SECOND);
+
+    waits.recordProvider(
+        CHARGE, new Allotment("bank", 0, "circuit_open", false, 30.0, true), 3 * SECOND);
+
+    assertThat(waits.isRestricted(CHARGE)).isFalse();
+  }
+
+  @Test
+  void unrecordedFailures_stopClaimsForALimitedTime() {
+    Partition partition = new Partition(CHARGE, 1, (short) 4);
+    List<ProviderResponse> failures =
+        Stream.generate(UUID::randomUUID)
+            .limit(5)
+            .map(id -> new Claim("a", 1, id, 1, 1, id))
+            .map(
+                claim ->
+                    new ProviderResponse(claim, ProviderResponse.Kind.FAILED_UNREPEATABLE, null))
+            .toList();
+    failures.forEach(failure -> waits.observe(CHARGE, failure, 1));
+    waits.refresh(1);
+    assertThat(waits.isWaiting(partition)).isTrue();
+    assertThat(waits.wasRestrictedAfter(CHARGE, 0)).isTrue();
+
+    assertThat(waits.release(partition, failures.get(0).claim())).isTrue();
+    waits.refresh(2);
+    assertThat(waits.isWaiting(partition)).isFalse();
+
+    waits.observe(CHARGE, failures.get(0), 3);
+    waits.refresh(6 * SECOND);
+    assertThat(waits.isWaiting(partition)).isFalse();
+    assertThat(waits.isRestricted(CHARGE)).isFalse();
+  }
+
+  /** A probe would otherwise be released each time. */
   @Test
   void claimThatRevealsARestriction_isKept() {
     waits.recordProvider(CHARGE, LIMITED, SECOND);

@@ -59,7 +59,9 @@ final class StoreTimeSql {
           new Times("route", "changed_at"),
           new Times("completion_event", "due_at"),
           new Times("callback", "declared_at"),
-          new Times("provider_state", "charged_at held_until open_until switched_at kept_until"),
+          new Times(
+              "provider_state",
+              "charged_at held_until open_until switched_at resent_at failed_at kept_until"),
           new Times("server", "review_at"),
           new Times("failover", "lost_after detected_at confirmed_at acknowledged_at"));
 

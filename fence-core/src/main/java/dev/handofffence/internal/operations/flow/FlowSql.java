@@ -63,8 +63,6 @@ final class FlowSql {
           .eq(SCOPE_KEY)
           .and(PAUSE.PROVIDER.eq(PROVIDER_NAME))
           .and(PAUSE.CONTRACT_NAME.eq(CONTRACT_NAME));
-  private static final Condition HAS_OPEN_CIRCUIT_OR_HOLD =
-      PROVIDER_STATE.OPEN_UNTIL.isNotNull().or(PROVIDER_STATE.HELD_UNTIL.gt(NOW));
   private static final Condition PROVIDER_EXISTS =
       exists(
           selectOne().from(PROVIDER_CONTRACT).where(PROVIDER_CONTRACT.PROVIDER.eq(PROVIDER_NAME)));
@@ -117,7 +115,7 @@ final class FlowSql {
                   .onConflictDoNothing()
                   .returningResult(PAUSE.SCOPE_KEY)));
 
-  /** Removes the pause. For a provider, also closes its circuit breaker and ends its hold. */
+  /** Removes the pause. For a provider, also closes its circuits and ends its hold. */
   static final Script RESUME =
       Script.of(
           Statement.ofRows(
@@ -125,13 +123,10 @@ final class FlowSql {
           Statement.ofRows(
               update(PROVIDER_STATE)
                   .set(PROVIDER_STATE.HELD_UNTIL, inline(null, PROVIDER_STATE.HELD_UNTIL))
-                  .set(PROVIDER_STATE.OPEN_UNTIL, inline(null, PROVIDER_STATE.OPEN_UNTIL))
-                  .set(PROVIDER_STATE.FAILURES, inline(0))
-                  .set(PROVIDER_STATE.PROBES, inline(0))
-                  .set(PROVIDER_STATE.SWITCHED_AT, NOW)
                   .where(IS_STATE_OF_TARGET)
-                  .and(HAS_OPEN_CIRCUIT_OR_HOLD)
-                  .returningResult(PROVIDER_STATE.SCOPE_KEY)));
+                  .and(PROVIDER_STATE.HELD_UNTIL.gt(NOW))
+                  .returningResult(PROVIDER_STATE.SCOPE_KEY)),
+          Statement.ofRows(selectOne().where(Routines.closeCircuits(PROVIDER_NAME, SCOPE_KEY))));
 
   static final Script OVERRIDE_LIMIT =
       Script.of(
