@@ -356,6 +356,30 @@ public sealed interface Cause {
     }
   }
 
+  /**
+   * An operator has found that no lost attempt had the effect of a manual job, and lets the job
+   * continue. Unlike a retry, this withdraws no cancellation or rejection.
+   */
+  record Release() implements Command {
+
+    @Override
+    public boolean appliesWhenFinished(Preconditions job) {
+      return false;
+    }
+
+    @Override
+    public @Nullable Problem refusal(Preconditions job) {
+      return job.releaseRefusal();
+    }
+
+    @Override
+    public void apply(Transition to) {
+      new Resolved(Fact.reported(Fact.Kind.ABSENT, Fact.Source.OPERATOR, null, null, null))
+          .apply(to);
+      to.isRetry = true;
+    }
+  }
+
   /** The job must not be attempted again. */
   record Cancel() implements Command {
 

@@ -76,8 +76,7 @@ public final class Losses {
     job.failoverLog()
         .lossy()
         .filter(failover -> !failover.detectedAt().isBefore(run.plannedAt()))
-        .forEach(
-            failover -> add(Fact.Kind.LOST, declaration, failover.id(), failover.detectedAt()));
+        .forEach(failover -> add(declaration, failover.id(), failover.detectedAt()));
   }
 
   /**
@@ -116,7 +115,6 @@ public final class Losses {
     }
     if (couldHaveRun) {
       add(
-          Fact.Kind.LOST,
           declaredSince(failover.lostAfter()).startingAt(earliestSend()),
           failover.id(),
           failover.detectedAt());
@@ -149,21 +147,15 @@ public final class Losses {
     Declaration declared = declaredSince(failover.lostAfter());
     Instant earliestSend = failover.lostAfter();
     Duration window = declared.window();
-    boolean mayBeUnsafe = present.safety() == ProviderSafety.MANUAL_RESOLUTION;
-    if (mayBeUnsafe) {
+    if (present.safety() == ProviderSafety.MANUAL_RESOLUTION) {
       declared = Declaration.UNCOVERED;
     } else if (window != null && !job.context.hasReconciler()) {
       // Keep half of the window. After an old backup is restored, every new job would otherwise
       // need an operator.
       Instant assumed = enqueuedAt.minus(window.minus(job.policy().timeout()).dividedBy(2));
-      mayBeUnsafe = assumed.isAfter(earliestSend);
       earliestSend = latest(earliestSend, assumed);
     }
-    add(
-        mayBeUnsafe ? Fact.Kind.REPLAYED : Fact.Kind.LOST,
-        declared.startingAt(earliestSend),
-        failover.id(),
-        failover.detectedAt());
+    add(declared.startingAt(earliestSend), failover.id(), failover.detectedAt());
   }
 
   private Instant endOfReplayPeriod(Failover failover) {
@@ -177,12 +169,12 @@ public final class Losses {
     return latest(minimum, earliest(maximum, failover.acknowledgedAt()));
   }
 
-  private void add(Fact.Kind kind, Declaration declaration, int failover, Instant end) {
+  private void add(Declaration declaration, int failover, Instant end) {
     generation += Job.FAILOVER_MARGIN;
     endedAt = latest(end, endedAt);
     facts.add(
         new Fact(
-            kind,
+            Fact.Kind.LOST,
             Fact.Source.STORE,
             generation,
             job.revision(),

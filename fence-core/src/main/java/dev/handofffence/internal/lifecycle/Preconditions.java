@@ -93,6 +93,20 @@ public final class Preconditions {
     return findingRefusal(evidence);
   }
 
+  /** A job with an unanswered attempt needs a decision of its own, even if that was resolved. */
+  @Nullable Problem releaseRefusal() {
+    if (row.is(WorkState.LEASED) || ledger.present().safety() != ProviderSafety.MANUAL_RESOLUTION) {
+      return Problem.TRANSITION_REJECTED;
+    } else if (!isAmbiguous()) {
+      return Problem.NOT_AMBIGUOUS;
+    } else if (ledger.hasSuccess()) {
+      return Problem.EFFECT_CONFIRMED;
+    } else if (ledger.openOperation().isPresent()) {
+      return Problem.OUTCOME_PENDING;
+    }
+    return ledger.attempts().allMatch(Request::isAnswered) ? null : Problem.EVIDENCE_REQUIRED;
+  }
+
   /** A correction must contradict a known effect. */
   @Nullable Problem correctRefusal(Fact evidence) {
     Effect opposite = evidence.isSuccess() ? Effect.NO : Effect.YES;
