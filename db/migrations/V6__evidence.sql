@@ -139,7 +139,7 @@ $$
                                          OR actor IN ('application', 'reconciler', 'settlement', 'store', 'worker',
                                                       'workers'))
                                      AND event NOT IN ('acknowledge', 'correct', 'disable_scope', 'no_data_loss',
-                                                       'resolve', 'retry', 'retry_call')$c$),
+                                                       'release', 'resolve', 'retry', 'retry_call')$c$),
                                  ('outcome', $c$source <> 'operator'$c$),
                                  ('unmatched_outcome',
                                   $c$source <> 'operator' AND actor IS NULL AND acknowledged_at IS NULL$c$))

@@ -44,6 +44,29 @@ public interface FailoverAdmin {
   void acknowledge(int failoverId, AuditInfo audit);
 
   /**
+   * Lets the suspended {@code MANUAL_RESOLUTION} jobs continue whose effect is unknown only because
+   * a failover or restore may have lost attempts (protocol section 7). This records that those
+   * attempts had no effect. <b>First {@linkplain WorkOperator#resolve resolve} the jobs that the
+   * provider's records show, or their effects are repeated.</b>
+   *
+   * <p>A job keeps its start time, and ends without an attempt if it was canceled or its deadline
+   * has passed. A job is refused if it has ever had an unanswered attempt (DUR117), has a reported
+   * success (DUR140), is pending (DUR142), has no unknown effect (DUR134), or is running or not
+   * manual (DUR116).
+   *
+   * <p>New jobs keep being suspended until {@link FailoverView#replayPeriodEndsAt}. To release only
+   * those that you have checked, pass the jobs of a {@linkplain WorkOperator#dryRun dry run} to
+   * {@link WorkFilter#exactly}. The jobs are updated in transactions of up to 500.
+   *
+   * @param filter the jobs; it must select a contract or name its jobs
+   * @param audit the reason, actor and command ID
+   * @return the numbers of released and refused jobs
+   * @throws dev.handofffence.FenceException DUR100 if the filter neither selects a contract nor
+   *     names its jobs
+   */
+  CommandResult release(WorkFilter filter, AuditInfo audit);
+
+  /**
    * Declares that a failover lost no commits, and acknowledges it. Jobs can then continue if this
    * failover was the only reason that they were ambiguous. <b>If commits were lost, these jobs can
    * repeat their effects, and so can lost jobs that are enqueued again.</b> Use it only with proof

@@ -148,18 +148,6 @@ class LostAttemptTest {
     assertSuspendedWithoutACallback();
   }
 
-  @Test
-  void newManualJob_runsDuringTheReplayPeriod() {
-    shop.deploy(MANUAL_RESOLUTION);
-    shop.disconnectStandby();
-    shop.failOver();
-
-    shop.attempt(ORDER);
-
-    assertThat(shop.bank.charges(ORDER)).isOne();
-    assertThat(shop.state(ORDER)).isEqualTo(SUCCEEDED);
-  }
-
   @ParameterizedTest
   @EnumSource(names = {"FAILED", "CANCELED"})
   void finishedJobWhoseRetryWasLost_getsACallbackOnlyWhenEvidenceArrives(WorkState state) {

@@ -119,6 +119,7 @@ class TransitionTableTest {
         .on("Resolve: rejected", job -> lookup(REJECTED))
         .on("Resolve: not applied", job -> lookup(ABSENT))
         .on("Early `notFound`", job -> new Cause.Inconclusive(null, job.job().now(), null))
+        .on("Release", job -> new Cause.Release())
         .on("Retry", job -> retry);
     new Situation("Rejected", job -> handedOff(job).end(Exit.REJECTED, OPERATION))
         .on("Retry", job -> retry)

@@ -170,13 +170,9 @@ final class EnvironmentSteps extends Steps {
     if (current.wasRetried) {
       failOver("a failover loses the retry of the canceled job", transitions::cancel);
     }
-    // MANUAL_RESOLUTION jobs are excluded. As documented, such a job can have a second effect if a
-    // failover loses it and the client enqueues it again.
-    if (setup.contract().safety() != Contract.Safety.MANUAL_RESOLUTION) {
-      rewind(
-          "a failover loses the job, and the client enqueues it again",
-          next -> transitions.markRepeatedEnqueue(next.tables));
-    }
+    rewind(
+        "a failover loses the job, and the client enqueues it again",
+        next -> transitions.markRepeatedEnqueue(next.tables));
   }
 
   private void failOver(String description, RestorePoint restorePoint) {

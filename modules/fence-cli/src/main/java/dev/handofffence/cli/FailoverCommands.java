@@ -1,12 +1,16 @@
 package dev.handofffence.cli;
 
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.FailoverView;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.store.WorkStore;
 import java.io.PrintWriter;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,6 +28,7 @@ import picocli.CommandLine.Parameters;
     subcommands = {
       FailoverCommands.ListFailovers.class,
       FailoverCommands.Show.class,
+      FailoverCommands.Release.class,
       FailoverCommands.Acknowledge.class,
       FailoverCommands.NoDataLoss.class,
       FailoverCommands.Configure.class
@@ -110,6 +115,31 @@ final class FailoverCommands {
       err().println("Failover " + failover.id() + " (" + failover.kind() + "):");
       failover.evidence().forEach(sentence -> err().println(Rows.escape(sentence)));
       return ExitCode.OK;
+    }
+  }
+
+  @Command(
+      name = "release",
+      description = {
+        "Runs the manual jobs that wait only because of a failover.",
+        "First resolve those that the provider's records show, or their effects are repeated.",
+        "Requires --contract, or a key or ID."
+      })
+  static final class Release extends FilteredCommand {
+    @Override
+    CommandResult execute(WorkOperator operator, WorkFilter filter, AuditInfo audit) {
+      return operator.failovers().release(filter, audit);
+    }
+
+    @Override
+    void printNotes(WorkOperator operator, WorkFilter filter) {
+      operator.failovers().list().stream()
+          .flatMap(failover -> failover.replayPeriodEndsAt().stream())
+          .max(Comparator.naturalOrder())
+          .map(end -> end.truncatedTo(ChronoUnit.SECONDS))
+          .ifPresent(
+              end ->
+                  err().println("Every manual job enqueued before " + end + " needs a release."));
     }
   }
 

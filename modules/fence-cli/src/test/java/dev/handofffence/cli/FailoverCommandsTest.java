@@ -4,8 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.testing.PostgresServer;
+import dev.handofffence.worker.Worker;
+import java.time.Duration;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
@@ -27,6 +31,34 @@ class FailoverCommandsTest {
     assertThat(run("list")).contains("compared", "false");
     run("no-data-loss 1 --yes --reason replayed");
     assertThat(run("list --json")).contains("replayed", "true");
+  }
+
+  @Test
+  void release_isPreviewedAndNeedsAContract() {
+    restore();
+    var payout =
+        WorkContract.of("payout", String.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
+    WorkQueue queue =
+        WorkQueue.of(
+            DSL.using(PostgresServer.shared().superuser(shell.database), SQLDialect.POSTGRES));
+    queue.enqueueAndCommit(payout.request("payout-1", "10 EUR"));
+    Worker.Builder worker =
+        Worker.builder(queue)
+            .register(
+                WorkDefinition.of(payout)
+                    .execute(
+                        work ->
+                            work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded("paid"))));
+    assertThat(worker.runOnce(1, Duration.ofMinutes(5)).attempts()).isZero();
+
+    assertThat(shell.fence("failover", "release", "--all", "--yes", "--reason", "checked").err())
+        .contains("select a contract");
+    assertThat(
+            shell.fence("failover", "release", "--contract", "payout", "--reason", "checked").err())
+        .contains("payout", "twice", "Not confirmed");
+    run("release --contract payout --yes --reason checked");
+
+    assertThat(worker.runOnce(1, Duration.ofMinutes(5)).succeeded()).isOne();
   }
 
   @Test

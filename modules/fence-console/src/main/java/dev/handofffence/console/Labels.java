@@ -242,6 +242,7 @@ final class Labels {
       case "retry_call" -> "Failing call retried";
       case "failover" -> "Affected by a database failover";
       case "sends_intact" -> "The failover lost no send";
+      case "release" -> "Released after a failover";
       case "no_data_loss" -> "The failover lost no data";
       default -> event;
     };

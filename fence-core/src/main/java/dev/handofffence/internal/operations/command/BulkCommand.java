@@ -59,7 +59,7 @@ public final class BulkCommand {
   }
 
   /**
-   * Cancels, retries, reschedules or resolves jobs.
+   * Cancels, retries, reschedules, resolves or releases jobs.
    *
    * @param candidates the set of jobs to search by default. A filter by ID, key, state or effect
    *     can narrow the search.
@@ -109,7 +109,7 @@ public final class BulkCommand {
     Map<WorkRevision, Consequence> eligible = new LinkedHashMap<>();
     for (Change change : changes) {
       WorkRevision job = WorkRevision.of(batch.scope(), change.workId(), change.previousRevision());
-      eligible.put(job, change.consequence());
+      eligible.put(job, batch.spec().consequence(change));
     }
     preview.add(context, batch.command(), batch.scope(), eligible);
     return result;

@@ -8,15 +8,18 @@ import static dev.handofffence.internal.store.ScopedSql.ROW_COUNT;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.command.Command;
+import dev.handofffence.internal.command.CommandSpec;
 import dev.handofffence.internal.command.CommandSql;
 import dev.handofffence.internal.jdbc.LockTimeouts;
 import dev.handofffence.internal.lifecycle.Cause;
 import dev.handofffence.internal.lifecycle.Change;
 import dev.handofffence.internal.lifecycle.Job;
 import dev.handofffence.internal.lifecycle.Jobs;
+import dev.handofffence.internal.operations.command.BulkCommand;
 import dev.handofffence.internal.operations.command.JobPages;
 import dev.handofffence.internal.operations.command.Previews;
 import dev.handofffence.internal.operations.query.OperatorContext;
+import dev.handofffence.internal.operations.query.SearchSql.Candidates;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.RoundTrip;
@@ -30,6 +33,7 @@ import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.Consequence;
 import dev.handofffence.operator.FailoverAdmin;
 import dev.handofffence.operator.FailoverView;
+import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkRevision;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -82,6 +86,16 @@ public record StoreFailovers(OperatorContext context) implements FailoverAdmin {
           FailoverSql.ACKNOWLEDGE,
           binds);
     }
+  }
+
+  @Override
+  public CommandResult release(WorkFilter filter, AuditInfo audit) {
+    if (filter.contract().isEmpty() && !filter.namesJobs()) {
+      throw Arguments.invalid(
+          "a release relies on one provider's records; select a contract or name the jobs");
+    }
+    return new BulkCommand(context, audit)
+        .changeJobs(CommandSpec.release(filter), Candidates.SUSPENDED);
   }
 
   @Override

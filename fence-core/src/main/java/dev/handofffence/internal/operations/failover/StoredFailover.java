@@ -85,7 +85,8 @@ record StoredFailover(
     replayPeriodEndsAt()
         .map(
             end ->
-                "New jobs may need an operator until %s, even if the failover is acknowledged earlier."
+                ("New jobs may need an operator until %s, even if the failover is acknowledged earlier."
+                        + " Manual jobs wait until you check them and run fence failover release.")
                     .formatted(end.truncatedTo(ChronoUnit.SECONDS)))
         .ifPresent(sentences::add);
     return List.copyOf(sentences);

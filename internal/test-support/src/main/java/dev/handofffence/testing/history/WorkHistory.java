@@ -164,7 +164,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
    */
   private Stream<Event> proofsOfNoEffect() {
     Stream<Event> resolutions =
-        events("resolve", "reconcile").filter(event -> !event.resultedIn("succeeded"));
+        events("resolve", "reconcile", "release").filter(event -> !event.resultedIn("succeeded"));
     boolean isKeyed = senders().allMatch(sender -> sender.safety().equals("provider_keyed"));
     return isKeyed ? Stream.concat(resolutions, events("failed", "canceled")) : resolutions;
   }
@@ -461,7 +461,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
    * the wait for the next attempt count.
    */
   boolean isMadeReadyBetween(Instant from, Instant until) {
-    return events("retry", "reschedule", "resolve", "reconcile")
+    return events("retry", "reschedule", "resolve", "reconcile", "release")
         .anyMatch(event -> event.resultedIn("ready") && event.isBetween(from, until));
   }
 
