@@ -78,8 +78,8 @@ enum Fault {
       return List.of(
           new Mutation(
               "lifecycle/Ledger",
-              "request.report().is(Kind.REPLAYED) || request.declared().allowsRepeats()",
-              "true"));
+              "mayRepeat = request.declared().allowsRepeats()",
+              "mayRepeat = true"));
     }
   },
 

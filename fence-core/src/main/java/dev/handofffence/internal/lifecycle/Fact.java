@@ -49,11 +49,6 @@ public record Fact(
     /** A failover or restore may have lost attempts. */
     LOST,
     /**
-     * Like {@link #LOST}, for a new job that may repeat a lost one without the protection of a live
-     * key. Such a job may send, because every new job would otherwise need an operator.
-     */
-    REPLAYED,
-    /**
      * A settlement report lists an outcome that was already known. It says nothing about the
      * effect.
      */
@@ -124,7 +119,7 @@ public record Fact(
     return switch (kind) {
       case APPLIED -> Effect.YES;
       case REJECTED -> Effect.NO;
-      case NOT_SENT, UNANSWERED, ACCEPTED, ABSENT, NOT_FOUND, LOST, REPLAYED, LISTED, UNLISTED ->
+      case NOT_SENT, UNANSWERED, ACCEPTED, ABSENT, NOT_FOUND, LOST, LISTED, UNLISTED ->
           Effect.UNKNOWN;
     };
   }
@@ -132,7 +127,7 @@ public record Fact(
   /** Whether the fact describes something that may have reached the provider. */
   boolean isRequest() {
     return switch (kind) {
-      case UNANSWERED, ACCEPTED, LOST, REPLAYED -> true;
+      case UNANSWERED, ACCEPTED, LOST -> true;
       case APPLIED, REJECTED -> isOfAttempt();
       case NOT_SENT, ABSENT, NOT_FOUND, LISTED, UNLISTED -> false;
     };
@@ -143,7 +138,7 @@ public record Fact(
     return switch (kind) {
       case ABSENT, NOT_FOUND -> true;
       case REJECTED -> reference == null && !isOfAttempt();
-      case NOT_SENT, UNANSWERED, ACCEPTED, APPLIED, LOST, REPLAYED, LISTED, UNLISTED -> false;
+      case NOT_SENT, UNANSWERED, ACCEPTED, APPLIED, LOST, LISTED, UNLISTED -> false;
     };
   }
 

@@ -87,7 +87,7 @@ final class History {
       case APPLIED -> requireNonNullElse(fact.code(), "succeeded");
       case NOT_SENT, UNANSWERED, ACCEPTED, REJECTED, ABSENT, NOT_FOUND ->
           requireNonNullElse(fact.code(), text(fact.kind()));
-      case LOST, REPLAYED, LISTED, UNLISTED -> null;
+      case LOST, LISTED, UNLISTED -> null;
     };
   }
 

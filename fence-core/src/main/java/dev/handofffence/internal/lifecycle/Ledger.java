@@ -386,7 +386,7 @@ final class Ledger {
     }
     Instant until = Instant.MAX;
     for (Request request : repeated) {
-      boolean mayRepeat = request.report().is(Kind.REPLAYED) || request.declared().allowsRepeats();
+      boolean mayRepeat = request.declared().allowsRepeats();
       until =
           Instants.earliest(
               until, mayRepeat ? attempt.repeatUntil(request.declared(), timeout) : Instant.MIN);

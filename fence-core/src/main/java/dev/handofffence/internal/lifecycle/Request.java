@@ -48,7 +48,7 @@ record Request(
   boolean isAnswered() {
     return switch (report.kind()) {
       case ACCEPTED, APPLIED, REJECTED -> true;
-      case UNANSWERED, LOST, REPLAYED -> false;
+      case UNANSWERED, LOST -> false;
       case NOT_SENT, ABSENT, NOT_FOUND, LISTED, UNLISTED ->
           throw new IllegalStateException("Not a request: " + report);
     };
