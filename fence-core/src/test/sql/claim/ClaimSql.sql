@@ -126,6 +126,16 @@ with
             and r.due_at >= scan.due_at
             and r.due_at <= pg_catalog.now()
             and ((least(r.deadline_at, r.repeat_until) <= pg_catalog.clock_timestamp()) is not true)
+            and (
+              ((r.resend_from <= pg_catalog.clock_timestamp()) is not true)
+              or (nullif(
+                coalesce(
+                  pg_catalog.current_setting('durable.probe_starts', true),
+                  ''
+                ),
+                ''
+              )::timestamptz[])[part.ordinality] is null
+            )
           )
           order by r.due_at
           fetch next coalesce(

@@ -31,8 +31,8 @@ select durable.record_responses(
     as int[]
   ),
   cast(
-    :response_failed
-    as boolean[]
+    :response_kind
+    as text[]
   ),
   cast(
     :response_retry_after

@@ -143,20 +143,20 @@ returning durable.pause.scope_key;
 -- FlowSql.RESUME[1]
 update durable.provider_state
 set
-  held_until = null,
-  open_until = null,
-  failures = 0,
-  probes = 0,
-  switched_at = pg_catalog.clock_timestamp()
+  held_until = null
 where (
   durable.provider_state.scope_key = :scope_key
   and durable.provider_state.provider = :provider
-  and (
-    durable.provider_state.open_until is not null
-    or durable.provider_state.held_until > pg_catalog.clock_timestamp()
-  )
+  and durable.provider_state.held_until > pg_catalog.clock_timestamp()
 )
 returning durable.provider_state.scope_key;
+
+-- FlowSql.RESUME[2]
+select 1 as one
+where durable.close_circuits(
+  of_provider := :provider,
+  of_scope := :scope_key
+);
 
 -- FlowSql.WAIT
 select current_wait.reason, current_wait.until
