@@ -69,8 +69,8 @@ class BackgroundReviewTest {
       for (String order : List.of("first", "second", "third")) {
         merchant.enqueue(order);
 
-        awaitStates(order, SUCCEEDED, SUCCEEDED, SUSPENDED, SUCCEEDED);
-        assertThat(merchant.charges(order)).containsExactly(1, 1, 0, 1);
+        awaitStates(order, SUCCEEDED, SUCCEEDED, SUSPENDED, SUSPENDED);
+        assertThat(merchant.charges(order)).containsExactly(1, 1, 0, 0);
       }
     }
   }

@@ -320,7 +320,8 @@ class FailoverRecoveryTest {
     merchant.enqueue("scheduled", Duration.ofDays(1));
     merchant.review();
     // The keyed job is due after the key of a lost job would have expired.
-    assertThat(merchant.states("scheduled")).containsExactly(READY, SUSPENDED, SUSPENDED, READY);
+    assertThat(merchant.states("scheduled"))
+        .containsExactly(READY, SUSPENDED, SUSPENDED, SUSPENDED);
     assertThat(merchant.findings()).contains("Failover 1 (promotion)");
     operator.failovers().acknowledge(1, AUDIT);
     assertThat(operator.failovers().list().get(0).actor()).contains("olga");
@@ -328,7 +329,7 @@ class FailoverRecoveryTest {
     assertThat(failover.replayPeriodEndsAt()).contains(failover.detectedAt().plusSeconds(3_600));
     merchant.enqueue("soon");
     merchant.review();
-    assertThat(merchant.states("soon")).containsExactly(READY, READY, SUSPENDED, READY);
+    assertThat(merchant.states("soon")).containsExactly(READY, READY, SUSPENDED, SUSPENDED);
     database.execute("UPDATE durable.failover SET detected_at = now() - interval '61 minutes'");
     merchant.enqueue("later");
     merchant.review();
@@ -337,7 +338,7 @@ class FailoverRecoveryTest {
     database.execute(Merchant.RECONCILE_NOW);
     merchant.run();
     merchant.run();
-    assertThat(merchant.charges("soon")).containsOnly(1);
+    assertThat(merchant.charges("soon")).containsExactly(1, 1, 1, 0);
     assertThat(merchant.charges("scheduled")).containsOnly(0);
   }
 

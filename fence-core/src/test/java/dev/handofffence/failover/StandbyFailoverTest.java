@@ -62,12 +62,13 @@ class StandbyFailoverTest extends ReplicatedStore {
       assertThat(merchant.charges("denied")).containsOnly(1);
       assertThat(merchant.states("denied"))
           .containsExactly(SUSPENDED, SUSPENDED, SUCCEEDED, SUSPENDED);
-      assertThat(merchant.charges("repeated")).containsExactly(1, 1, 1, 2);
-      assertThat(merchant.states("repeated")).containsOnly(SUCCEEDED);
+      assertThat(merchant.charges("repeated")).containsOnly(1);
+      assertThat(merchant.states("repeated"))
+          .containsExactly(SUCCEEDED, SUCCEEDED, SUCCEEDED, SUSPENDED);
       assertThat(merchant.charges("canceled")).containsExactly(1, 1, 1, 0);
       assertThat(merchant.states("scheduled")).containsOnly(READY);
       assertThat(merchant.findings()).contains("Failover 1 (promotion)");
-      assertThat(merchant.operator.failovers().ambiguousJobs()).isEqualTo(Map.of(1, 5L));
+      assertThat(merchant.operator.failovers().ambiguousJobs()).isEqualTo(Map.of(1, 6L));
 
       // The former primary restarts and receives new jobs. The worker must not run them.
       standby.stop();

@@ -44,7 +44,8 @@ class PrivilegesTest {
     // Lists the functions that lack a fixed search_path. A function with a SQL-standard body does
     // not need one, because PostgreSQL resolves the names in the body when the function is created.
     // Setting search_path would also prevent inlining. Such a function is therefore exempt, unless
-    // SECURITY DEFINER or a SET clause already prevents inlining. Two functions that claims inline
+    // SECURITY DEFINER or a SET clause already prevents inlining. Three functions that claims
+    // inline
     // cannot have such a body (see CatalogRulesTest). They use the search_path of the functions
     // that call them, so only the owner may execute them.
     assertThat(
@@ -53,7 +54,7 @@ class PrivilegesTest {
                 SELECT coalesce(string_agg(proname, ' '), 'none') FROM pg_proc
                 WHERE pronamespace = 'durable'::regnamespace
                   AND (prosqlbody IS NULL OR prosecdef OR proconfig IS NOT NULL)
-                  AND NOT (proname IN ('matching_pauses', 'provider_leases') AND NOT prosecdef
+                  AND NOT (proname IN ('matching_pauses', 'probe_candidates', 'provider_leases') AND NOT prosecdef
                            AND NOT EXISTS (SELECT FROM aclexplode(coalesce(proacl, acldefault('f', proowner)))
                                            WHERE grantee <> proowner))
                   AND NOT coalesce(proconfig, '{}') @> ARRAY ['search_path=pg_catalog, pg_temp']

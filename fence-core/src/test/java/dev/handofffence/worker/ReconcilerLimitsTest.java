@@ -9,6 +9,7 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.WorkReconciler;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.Declarations;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
 import java.io.IOException;
@@ -221,7 +222,7 @@ class ReconcilerLimitsTest {
 
   @Test
   void runOnce_reconcilesAllJobsOfAScope() {
-    WorkContract<String, String> contract = newContract();
+    WorkContract<String, String> contract = Declarations.withLenientBreaker(newContract());
     Worker.Builder builder = newWorker(contract, returning(Evidence.applied(null)));
     for (int i = 0; i < 10; i++) {
       ambiguousJob(contract);

@@ -40,7 +40,14 @@ final class SoakContracts {
                     .maxAge(Duration.ofSeconds(90)))
             .timeout(Duration.ofSeconds(10))
             .leaseDuration(Duration.ofMillis(800 + 200 * (deployment % 2)));
-    return safety == ProviderSafety.PROVIDER_KEYED ? contract.provider(LIMITED_PROVIDER) : contract;
+    return switch (safety) {
+      case IDEMPOTENT -> contract;
+      case PROVIDER_KEYED -> contract.provider(LIMITED_PROVIDER);
+      // The default cooldown would take up most of a run.
+      case RECONCILE_BEFORE_RETRY, MANUAL_RESOLUTION ->
+          contract.provider(
+              Provider.named(contract.name()).circuitBreaker(5, Duration.ofMillis(100)));
+    };
   }
 
   /** Encodes text with the deployment number as a prefix. */
