@@ -51,8 +51,8 @@ public interface FailoverAdmin {
    *
    * <p>A job keeps its start time, and ends without an attempt if it was canceled or its deadline
    * has passed. A job is refused if it has ever had an unanswered attempt (DUR117), has a reported
-   * success (DUR140), is pending (DUR142), has no unknown effect (DUR134), or is running or not
-   * manual (DUR116).
+   * success (DUR140), is pending (DUR142), has no unknown effect (DUR134), has a worker that may
+   * still send (DUR137), or is running or not manual (DUR116).
    *
    * <p>New jobs keep being suspended until {@link FailoverView#replayPeriodEndsAt}. To release only
    * those that you have checked, pass the jobs of a {@linkplain WorkOperator#dryRun dry run} to

@@ -42,7 +42,11 @@ record NotAppliedCheck(Set<UUID> recovering, Map<UUID, List<Lookup.Sender>> send
 
   /** Returns the check for a command on the bound jobs. */
   static CommandBatch.Check of(OperatorContext context, CommandSpec spec, Binds jobs) {
-    if (!(spec.cause() instanceof Cause.Resolved resolved && resolved.fact().rulesOutRequests())) {
+    boolean rulesOutRequests =
+        spec.cause() instanceof Cause.Release
+            || (spec.cause() instanceof Cause.Resolved resolved
+                && resolved.fact().rulesOutRequests());
+    if (!rulesOutRequests) {
       return job -> null;
     }
     WorkFilter filter = spec.filter();
