@@ -8,6 +8,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.fixture.Application;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.CapturedLog;
+import dev.handofffence.fixture.Declarations;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
@@ -412,7 +413,8 @@ class CallFailuresTest {
   @Tag("slow")
   void hungReconcilers_timeOutAndDoNotBlockAnotherContract() throws Exception {
     WorkContract<String, String> hanging =
-        Application.contract(ProviderSafety.RECONCILE_BEFORE_RETRY);
+        Declarations.withLenientBreaker(
+            Application.contract(ProviderSafety.RECONCILE_BEFORE_RETRY));
     WorkContract<String, String> other =
         Application.contract(ProviderSafety.RECONCILE_BEFORE_RETRY);
     List<UUID> hung = Stream.generate(() -> createAmbiguousJob(hanging)).limit(6).toList();

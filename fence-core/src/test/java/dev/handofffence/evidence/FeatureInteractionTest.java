@@ -13,6 +13,8 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.worker.Worker;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -135,6 +137,13 @@ class FeatureInteractionTest {
                         "DELETE FROM durable.handoff; DELETE FROM durable.permit;"
                             + " DELETE FROM durable.dispatch; DELETE FROM durable.work");
                     payment.queue.enqueueAndCommit(payment.contract.request("order", "10 EUR"));
+                    awaitState(payment, WorkState.SUSPENDED);
+                    store
+                        .operator()
+                        .failovers()
+                        .release(
+                            WorkFilter.all().contract(payment.contract.name()),
+                            AuditInfo.reason("not found"));
                     awaitState(payment, WorkState.SUSPENDED);
                   })
               .join();

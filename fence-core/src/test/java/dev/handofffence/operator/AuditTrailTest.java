@@ -226,11 +226,16 @@ class AuditTrailTest {
         "synchronous=false",
         audit -> owner.declareSynchronousReplication(false, audit));
 
+    store.queue().enqueueAndCommit(CHARGE.request("restored", "hush"));
     verify("WorkStore.rotateEpoch", "epoch_activated", audit -> owner.rotateEpoch(audit));
 
     FailoverAdmin failovers = operator.failovers();
     store.database.execute("UPDATE durable.server SET timeline = 0; SELECT durable.check_server()");
     int id = failovers.list().get(0).id();
+    verify(
+        "FailoverAdmin.release",
+        "release",
+        audit -> failovers.release(WorkFilter.byKey("restored"), audit));
     verify(
         "FailoverAdmin.acknowledge", "failover=" + id, audit -> failovers.acknowledge(id, audit));
     verify(

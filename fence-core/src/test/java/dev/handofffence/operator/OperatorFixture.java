@@ -152,5 +152,7 @@ public class OperatorFixture implements AutoCloseable {
         .register(Body.executor(contract, context -> exit))
         .runOnce(1, Duration.ofMinutes(5));
     store.database.executeWithoutTriggers(shiftOthers.formatted(-24, work));
+    // The tests share their contracts, so their failures would add up to an open circuit.
+    store.database.execute("DELETE FROM durable.provider_state WHERE failed_at IS NOT NULL");
   }
 }

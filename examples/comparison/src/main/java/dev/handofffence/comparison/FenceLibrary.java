@@ -4,6 +4,7 @@ import dev.handofffence.CancellationToken;
 import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
 import dev.handofffence.LookupDelay;
+import dev.handofffence.Provider;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.SendCheck;
 import dev.handofffence.Work;
@@ -62,9 +63,11 @@ public final class FenceLibrary extends Library {
         WorkContract.of(name, Integer.class, String.class, safety)
             .leaseDuration(LEASE)
             .sendTimeLimit(SEND_LIMIT);
+    // The scenarios run side by side, and the faults of some must not open the circuit for the
+    // others.
     return safety == ProviderSafety.PROVIDER_KEYED
         ? contract.idempotencyWindow(Duration.ofHours(24))
-        : contract;
+        : contract.provider(Provider.named(name).circuitBreaker(10_000, Duration.ofSeconds(1)));
   }
 
   private class Charge

@@ -23,7 +23,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -69,7 +68,6 @@ final class Shop implements AutoCloseable {
   private final ScheduledExecutorService timer = Executors.newScheduledThreadPool(4);
   private final List<AutoCloseable> resources = new ArrayList<>();
   private final AtomicInteger accepted = new AtomicInteger();
-  private final Set<Integer> resubmitted = ConcurrentHashMap.newKeySet();
   private final List<Instant> writes = new CopyOnWriteArrayList<>();
   private final String probeUrl;
   private ScheduledFuture<?> checkouts;
@@ -156,7 +154,7 @@ final class Shop implements AutoCloseable {
       submit(order);
       accepted.incrementAndGet();
     } catch (RuntimeException e) {
-      resubmitted.add(order);
+      // The next checkout repeats the order.
     }
   }
 
@@ -188,15 +186,17 @@ final class Shop implements AutoCloseable {
    */
   Outcome judge() throws IOException {
     int next = accepted.get() + 1;
-    await("new payments", () -> Payments.CONTRACTS.stream().allMatch(each -> isPaid(each, next)));
+    await(
+        "new payments",
+        () ->
+            Payments.CONTRACTS.stream()
+                .allMatch(each -> isPaid(each, next) || waitsForARelease(each)));
     checkouts.cancel(false);
     Instant endedAt = Instant.now();
     Set<Integer> kept = db.fetch("SELECT id FROM orders").intoSet(0, Integer.class);
     List<Integer> lost =
         IntStream.range(0, accepted.get() - 1).boxed().filter(o -> !kept.contains(o)).toList();
-    lost.stream()
-        .filter(order -> !isManual(order) || provider.chargesOf(order) == 0)
-        .forEach(this::submit);
+    lost.forEach(this::submit);
     await("the remaining jobs", this::isIdle);
     alerts.awaitRefresh();
 
@@ -217,11 +217,9 @@ final class Shop implements AutoCloseable {
     report(outcome);
     for (int order = 0; order <= accepted.get(); order++) {
       long charges = provider.chargesOf(order);
-      // The documented limit: the failover lost a manual job, and the customer repeated it.
-      boolean mayRepeat = !lost.isEmpty() && isManual(order) && resubmitted.contains(order);
       assertThat(charges)
           .as("the charges of order %d", order)
-          .isLessThanOrEqualTo(!Payments.isAuthorized(order) ? 0 : mayRepeat ? 2 : 1);
+          .isLessThanOrEqualTo(!Payments.isAuthorized(order) ? 0 : 1);
       assertThat(paid.get(order))
           .as("the report for order %d", order)
           .isNotEqualTo(charges == 0 ? "YES" : "NO");
@@ -229,8 +227,9 @@ final class Shop implements AutoCloseable {
     return outcome;
   }
 
-  private static boolean isManual(int order) {
-    return Payments.contractOf(order).equals(Payments.MANUAL);
+  private boolean waitsForARelease(WorkContract<?, ?> contract) {
+    return contract.equals(Payments.MANUAL)
+        && operator.failovers().list().stream().anyMatch(failover -> !failover.hasIntactSends());
   }
 
   private boolean isPaid(WorkContract<?, ?> contract, int fromOrder) {
