@@ -14,11 +14,6 @@ import dev.handofffence.WorkState;
 import dev.handofffence.test.FenceTest;
 import dev.handofffence.test.ProviderProxy;
 import java.time.Duration;
-import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.logging.Logger;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import software.amazon.awssdk.services.sesv2.SesV2Client;
 import software.amazon.awssdk.services.sns.SnsClient;
@@ -30,21 +25,6 @@ final class RecipesTest extends StubbedProviders {
   static {
     // Early enough, because each test class has its own JVM.
     System.setProperty("sun.net.http.retryPost", "false");
-  }
-
-  private final Logger log = Logger.getLogger(ProviderProxy.class.getName());
-  private final List<String> warnings = new CopyOnWriteArrayList<>();
-
-  @BeforeEach
-  void recordWarnings() {
-    log.setFilter(warning -> warnings.add(warning.getMessage()));
-  }
-
-  /** The proxy warns about a client whose timeout it could not test. */
-  @AfterEach
-  void requireNoWarnings() {
-    log.setFilter(null);
-    assertThat(warnings).isEmpty();
   }
 
   @Test

@@ -32,7 +32,7 @@ final class DefaultProviderProxy implements ProviderProxy {
   private final List<Predicate<Request>> exemptions = new CopyOnWriteArrayList<>();
   private final Queue<Function<Response, Reply>> planned = new ConcurrentLinkedQueue<>();
   private volatile Function<Request, Optional<String>> key = each -> each.header("Idempotency-Key");
-  private volatile Duration maxDelay = Duration.ofSeconds(70);
+  private volatile Duration maxDelay = Duration.ofSeconds(200);
   private volatile Handler handler = this::applyPlannedFault;
   private volatile @Nullable Throwable failure;
 

@@ -63,6 +63,10 @@ enum Mistake {
       "Use a checked HTTP client, or turn off retries in both the SDK and its HTTP client (see "
           + "docs/clients.md). Use ProviderProxy.exempt only for a request that cannot cause the "
           + "effect, such as one for an access token."),
+  NO_TIMEOUT(
+      "The client did not time out, so a retry after a timeout could not be ruled out.",
+      "Give the client a response timeout, without which a silent provider hangs the job. If it "
+          + "has a longer one, raise ProviderProxy.maxDelay."),
   UNREPORTED_EFFECT(
       "The executor reported no effect, but the provider applied one.",
       "Use ifThrown only for definite rejections by the provider. Let timeouts and connection"

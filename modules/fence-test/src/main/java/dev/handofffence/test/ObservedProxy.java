@@ -23,8 +23,6 @@ import java.util.function.Supplier;
  */
 final class ObservedProxy implements ObservedProvider {
 
-  private static final System.Logger LOG = System.getLogger(ProviderProxy.class.getName());
-
   /** The statuses that leave the effect open, and after which clients commonly retry. */
   private static final List<Integer> AMBIGUOUS_STATUSES = List.of(503, 500, 502, 504, 408);
 
@@ -106,9 +104,11 @@ final class ObservedProxy implements ObservedProvider {
     scenarios.add(scenario("the request was lost", forward -> Reply.NONE));
     scenarios.add(
         scenario("the request got 503 without an effect", forward -> Response.error(503)));
-    scenarios.add(
-        new FaultScenario(
-            "the response was delayed", FaultPoint.CALLED, this::withhold, Expectation.ANY));
+    if (!proxy.maxDelay().isZero()) {
+      scenarios.add(
+          new FaultScenario(
+              "the response was delayed", FaultPoint.CALLED, this::withhold, Expectation.ANY));
+    }
     scenarios.addAll(faults.aroundTheCall(baseline.run()));
     scenarios.add(faults.slowProvider(FaultPoint.RETURNED));
     return scenarios;
@@ -137,11 +137,7 @@ final class ObservedProxy implements ObservedProvider {
           Response response = forward.get();
           return client -> {
             if (!ended.await(proxy.maxDelay().toMillis(), TimeUnit.MILLISECONDS)) {
-              LOG.log(
-                  System.Logger.Level.WARNING,
-                  "The client did not time out within {0}, so a retry after a timeout would go"
-                      + " unnoticed. Shorten its timeout, or raise ProviderProxy.maxDelay.",
-                  proxy.maxDelay());
+              attempt.outlasted(proxy.maxDelay());
             }
             response.sendTo(client);
           };

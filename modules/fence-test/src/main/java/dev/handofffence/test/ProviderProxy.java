@@ -67,10 +67,11 @@ public sealed interface ProviderProxy extends AutoCloseable permits DefaultProvi
   /**
    * Sets how long {@link TestWorker#verifyFailureModes} withholds a response to make the client
    * time out. The wait ends as soon as the attempt does, so a shorter timeout in the client makes
-   * the test faster. A client that is still waiting after this time gets its response, and a
-   * warning says that its timeout was not tested. Default: 70 seconds.
+   * the test faster. A client that is still waiting after this time fails the test. Default: 200
+   * seconds, which exceeds the three minutes of Apache HttpClient 5.
    *
-   * @param delay an amount of real time that exceeds the client's timeout
+   * @param delay an amount of real time that exceeds the client's timeout, or zero to skip this
+   *     scenario
    * @return this proxy
    * @throws IllegalArgumentException if the delay is negative
    */

@@ -4,6 +4,7 @@ import dev.handofffence.CancellationSource;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkExit;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -78,6 +79,7 @@ final class RecordedAttempt {
   private boolean committed;
   private boolean denied;
   private boolean readWithoutLock;
+  private volatile boolean outlastedDelay;
   private volatile boolean crashed;
   private @Nullable DSLContext transaction;
   private @Nullable WorkExit<?> exit;
@@ -243,6 +245,16 @@ final class RecordedAttempt {
   void refused() {
     note("no handoff");
     enter(Phase.REFUSED);
+  }
+
+  /** Records that the client did not time out while its response was withheld. */
+  void outlasted(Duration delay) {
+    note("still waiting after " + delay);
+    outlastedDelay = true;
+  }
+
+  boolean hasOutlastedDelay() {
+    return outlastedDelay;
   }
 
   boolean hasReadWithoutLock() {

@@ -106,6 +106,9 @@ record ScenarioResult(
       mistakes.add(
           attempt.calls().get(0).isHttpRequest ? Mistake.CLIENT_REPEATED : Mistake.SENT_TWICE);
     }
+    if (attempt.hasOutlastedDelay()) {
+      mistakes.add(Mistake.NO_TIMEOUT);
+    }
     if (attempt.hasReadWithoutLock()) {
       mistakes.add(Mistake.UNLOCKED_READ);
     }

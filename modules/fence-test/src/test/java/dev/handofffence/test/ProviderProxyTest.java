@@ -185,6 +185,15 @@ final class ProviderProxyTest {
   }
 
   @Test
+  @Tag("slow")
+  void clientWithoutATimeout_isDetected() {
+    proxy.maxDelay(Duration.ofMillis(1));
+    assertReported(
+        job(MANUAL_RESOLUTION, work -> exitOf(send(transfer("a")))),
+        Mistake.NO_TIMEOUT.symptom() + " Seen when the response was delayed");
+  }
+
+  @Test
   void requestAfterTheAttempt_isDetected() {
     assertReported(
         job(MANUAL_RESOLUTION, work -> exitOf(send(transfer("a"))))
