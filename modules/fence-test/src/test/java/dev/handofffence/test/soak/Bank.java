@@ -50,9 +50,11 @@ record Bank(Shop shop) {
     Fate fate = shop.hasFaults ? Shop.pick(FATES, order.random) : Fate.ANSWERED;
     shop.journal.log(order, "request to " + request.endpoint() + ": " + fate);
     shop.journal.count("requests");
+    shop.resends.checkRequest(order);
     if (fate == Fate.REFUSED) {
       throw new ConnectException();
     } else if (fate == Fate.REQUEST_LOST) {
+      shop.resends.noteUnanswered(order);
       throw new SocketTimeoutException();
     }
     Operation operation =
@@ -61,6 +63,7 @@ record Bank(Shop shop) {
       shop.webhooks.deliverNow(order, operation);
     }
     if (fate == Fate.RESPONSE_LOST || (operation.answersWithError && shop.hasFaults)) {
+      shop.resends.noteUnanswered(order);
       throw new SocketTimeoutException();
     }
     return operation;

@@ -70,6 +70,7 @@ record Charge(Shop shop, Deployment deployment, Endpoint endpoint, StalledWorker
       WorkContext<String, String> work,
       Handoff<Void, String> handoff) {
     Order order = shop.order(work);
+    order.attempts.incrementAndGet();
     order.runningAttempts.incrementAndGet();
     try {
       order.meet(endpoint);
@@ -106,6 +107,7 @@ record Charge(Shop shop, Deployment deployment, Endpoint endpoint, StalledWorker
     Status status = operation.status;
     if (stall.at(Point.AFTER_RESPONSE, order) && status == Status.PAID) {
       order.tell(told -> told.withSuccess(operation));
+      shop.resends.noteSuccess(order);
     }
     String reference = operation.reference;
     return switch (status) {

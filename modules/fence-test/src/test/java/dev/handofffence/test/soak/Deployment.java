@@ -6,6 +6,7 @@ import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
 
 import dev.handofffence.Provider;
+import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import java.time.Duration;
 import java.util.HashSet;
@@ -52,6 +53,11 @@ final class Deployment {
   private static Deployment moving(String name, Endpoint first) {
     return new Deployment(
         name, true, first, first.at("first", "subsidiary"), first.at("second", "main"));
+  }
+
+  /** Returns whether all releases have the given provider safety. */
+  boolean isAlways(ProviderSafety safety) {
+    return endpoints.stream().allMatch(each -> each.safety() == safety);
   }
 
   synchronized Endpoint endpoint() {

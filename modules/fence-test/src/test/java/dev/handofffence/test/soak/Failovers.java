@@ -41,6 +41,9 @@ final class Failovers {
 
   /** Notes the start of an attempt. Any thread can call this method. */
   void noteClaim(Order order, Endpoint endpoint) {
+    if (isReplicationStopped) {
+      order.hasLostAttempt = true;
+    }
     if (!isReplicationStopped) {
       order.deployment.noteClaim(endpoint, order.scope);
     } else if (!order.deployment.hasRunIn(order.scope)) {
@@ -139,6 +142,7 @@ final class Failovers {
     shop.database.failOver();
     isReplicationStopped = false;
     shop.orders().forEach(order -> order.reset(Optional.ofNullable(replicated.get(order))));
+    shop.orders().stream().filter(order -> order.hasLostAttempt).forEach(shop.resends::forget);
     unrecorded.forEach((order, endpoints) -> order.forgottenEndpoints.addAll(endpoints));
     replicated.clear();
     unrecorded.clear();

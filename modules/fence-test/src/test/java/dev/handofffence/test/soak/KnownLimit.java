@@ -1,5 +1,7 @@
 package dev.handofffence.test.soak;
 
+import dev.handofffence.ProviderSafety;
+
 /**
  * The cases in which a slow request or a failover that loses commits can cause a second charge or a
  * wrong effect. They are documented in docs/guarantees.md, so the oracle tolerates and counts them.
@@ -32,7 +34,13 @@ enum KnownLimit {
   UNKNOWN_WORKER;
 
   /** Returns whether the job can also report no effect, in addition to charging twice. */
-  boolean canHideACharge() {
+  boolean canHideACharge(Order order) {
+    if (this == SLOW_REQUEST) {
+      // Without a key, an empty lookup alone never rules out an attempt that the store knows of.
+      return !order.deployment.isAlways(ProviderSafety.RECONCILE_BEFORE_RETRY)
+          || order.hasLostAttempt
+          || !order.records.all().stream().allMatch(Operation::isLive);
+    }
     return this != LOST_MANUAL_ENQUEUE;
   }
 }

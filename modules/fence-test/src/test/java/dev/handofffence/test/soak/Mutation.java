@@ -21,8 +21,9 @@ enum Mutation {
   REJECTION_IS_PROOF("reconcile/ReconciliationWriter", "isProof = !isRejection && ", "isProof = "),
   RECONCILER_ANSWERS_DISCARDED(
       "reconcile/ReconciliationWriter",
-      "String operation = evidence",
-      "if (true) return unchanged(); String operation = evidence"),
+      "if (evidence.isApplied() && evidence.operations()",
+      "if (true) return unchanged(); if (evidence.isApplied() && evidence.operations()"),
+  UNLIMITED_RESENDS("lifecycle/Guesses", "return !later.isLoss()", "return false"),
   NO_DUPLICATE_DETECTION("lifecycle/Conflicts", "conflicts.findDuplicates();", ""),
   REVERSAL_NEEDS_A_REFERENCE(
       "lifecycle/Ledger", "rejected.stream().anyMatch(each -> !each.isOfAttempt())", "false"),

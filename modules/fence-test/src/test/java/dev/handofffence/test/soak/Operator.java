@@ -137,6 +137,7 @@ final class Operator {
     shop.journal.log(order, "%s: %s %s, %s".formatted(commands, finding, reference, result));
     if (result.changed() > 0) {
       shop.journal.count(commands);
+      shop.resends.forget(order);
       order.records.with(Status.REVERSED).stream()
           .filter(operation -> operation.reference.equals(reference))
           .forEach(operation -> order.tell(told -> told.withReversal(operation)));

@@ -163,7 +163,7 @@ final class Oracle {
   void checkEffect(Order order, Effect effect, String reader) {
     if (effect == Effect.NO && !order.records.live().isEmpty()) {
       require(
-          excuse(order, "NO despite a charge", KnownLimit::canHideACharge),
+          excuse(order, "NO despite a charge", limit -> limit.canHideACharge(order)),
           order,
           reader + " says NO despite a charge");
     } else if (effect == Effect.YES && !order.isPaid()) {

@@ -32,6 +32,11 @@ final class Order {
   /** The limits that apply to the order, the earliest first. */
   final Set<KnownLimit> limits = new CopyOnWriteArraySet<>();
 
+  /** Whether a lookup can always prove that nothing was charged, once the faults have ended. */
+  final boolean hasProofOfAbsence;
+
+  final AtomicInteger attempts = new AtomicInteger();
+
   /** The attempts that have started and not returned. */
   final AtomicInteger runningAttempts = new AtomicInteger();
 
@@ -57,6 +62,9 @@ final class Order {
   /** False while no crash, failover or replay period can have affected the order's job. */
   volatile boolean mayHaveLostCommits = true;
 
+  /** Whether a failover has lost the record of an attempt. */
+  volatile boolean hasLostAttempt;
+
   /** Empty while the store has no job for the order. */
   private Optional<Told> told = Optional.empty();
 
@@ -68,6 +76,7 @@ final class Order {
     this.records = new Records(id);
     this.random = new Random(seed);
     this.namesOperations = random.nextInt(3) > 0;
+    this.hasProofOfAbsence = random.nextInt(3) == 0;
   }
 
   synchronized Optional<Told> told() {

@@ -46,21 +46,32 @@ record Reconciler(Shop shop, Endpoint endpoint) implements WorkReconciler<String
 
   private Evidence<String> answer(Order order, List<Operation> found, boolean byReference) {
     Optional<Operation> paid = found.stream().filter(each -> each.status == Status.PAID).findAny();
-    if (paid.isPresent()) {
-      order.tell(told -> told.withSuccess(paid.get()));
+    if (order.namesOperations && found.size() > 1) {
+      return Evidence.allOf(found.stream().map(each -> describe(order, each)).toList());
+    } else if (paid.isPresent()) {
       return describe(order, paid.get());
     } else if (found.stream().anyMatch(Operation::isLive)) {
       return Evidence.unknown();
     } else if (!found.isEmpty() && (byReference || order.random.nextBoolean())) {
       return describe(order, found.get(found.size() - 1));
     }
-    return canProveAbsence(order) && order.random.nextInt(4) == 0
-        ? Evidence.notApplied()
-        : Evidence.notFound();
+    boolean seeksProof = shop.hasFaults ? order.random.nextInt(4) == 0 : order.hasProofOfAbsence;
+    if (seeksProof && canProveAbsence(order)) {
+      shop.resends.forget(order);
+      return Evidence.notApplied();
+    }
+    return Evidence.notFound();
   }
 
-  private static Evidence<String> describe(Order order, Operation operation) {
+  private Evidence<String> describe(Order order, Operation operation) {
     Evidence<String> outcome = operation.outcome();
+    if (operation.status == Status.PROCESSING) {
+      return outcome;
+    } else if (operation.status == Status.PAID) {
+      order.tell(told -> told.withSuccess(operation));
+    } else {
+      shop.resends.forget(order); // the decline can be the answer to an unanswered request
+    }
     return order.namesOperations ? outcome.reference(operation.reference) : outcome;
   }
 

@@ -53,6 +53,7 @@ final class Shop {
   final Bank bank = new Bank(this);
   final Webhooks webhooks = new Webhooks(this);
   final Oracle oracle = new Oracle(this);
+  final Resends resends = new Resends(this);
   final Failovers failovers = new Failovers(this);
   final List<StalledWorker> stalledWorkers = new ArrayList<>();
 

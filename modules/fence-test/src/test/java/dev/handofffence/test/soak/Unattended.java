@@ -1,5 +1,6 @@
 package dev.handofffence.test.soak;
 
+import static dev.handofffence.ProviderSafety.IDEMPOTENT;
 import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
 
 import dev.handofffence.Effect;
@@ -39,6 +40,7 @@ record Unattended(Shop shop) {
       pass(DAY);
       quiet = states().equals(before) ? quiet + 1 : 0;
     }
+    shop.resends.checkFollowUps();
     // An alert must outlast an operator who clears whatever can be cleared without a decision.
     shop.oracle.check();
     shop.oracle.observe();
@@ -149,10 +151,23 @@ record Unattended(Shop shop) {
       return Optional.of("a success is disputed");
     } else if (!order.endpoints.stream().allMatch(deployment.endpoint()::sharesRecordsWith)) {
       return Optional.of("the reconciler asks another destination");
+    } else if (hasOnlyGuesses(order)) {
+      return Optional.of("lookups find nothing, and the job may not send again");
     } else if (deployment.endpoints.size() > 1 && order.mayHaveLostCommits) {
       return Optional.of("a failover may have lost a request of another release");
     }
     return Optional.empty();
+  }
+
+  /** Whether the lookups continue but prove nothing, and the job has stopped or had its resend. */
+  private boolean hasOnlyGuesses(Order order) {
+    int attempts = Math.max(order.attempts.get(), job(order).attempt());
+    return !order.isPaid()
+        && !(order.hasProofOfAbsence && order.records.all().isEmpty())
+        && !order.deployment.isAlways(IDEMPOTENT)
+        && order.wasAuthorized
+        && order.lookedUpAt.isAfter(shop.now().minus(DAY))
+        && (attempts > 1 || order.isCanceled() || attempts >= job(order).maxAttempts());
   }
 
   private boolean isPending(Order order) {
