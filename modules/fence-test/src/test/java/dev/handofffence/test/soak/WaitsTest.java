@@ -45,7 +45,7 @@ import org.junit.jupiter.api.Test;
  * Makes the waits of protocol section 9 last forever, and checks that each raises its alert. Each
  * wait has a contract of its own, so that no alert can stand in for another.
  */
-@Tag("scale")
+@Tag("nightly")
 class WaitsTest {
 
   private static final Duration MINUTE = Duration.ofMinutes(1);
@@ -109,7 +109,7 @@ class WaitsTest {
     queue.enqueueAndCommit(ordered.request("second", "order").orderingKey("customer"));
 
     queue.schedule(Schedule.every(HOUR, contract("schedule", IDEMPOTENT).request("run", "order")));
-    alertsByContract.put("schedule", OVERDUE);
+    alertsByContract.put("schedule", "FenceScheduleNotFiring");
   }
 
   private void repeatAttempts() {
