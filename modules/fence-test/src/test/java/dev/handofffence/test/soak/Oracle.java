@@ -1,6 +1,8 @@
 package dev.handofffence.test.soak;
 
 import dev.handofffence.Effect;
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkFilter;
@@ -48,9 +50,22 @@ final class Oracle {
   /** Reads all jobs and checks them. Also acknowledges the conflicts, so that retention can run. */
   void check() {
     observe();
-    openConflicts.stream()
-        .filter(conflict -> !conflict.isResolutionRequired())
-        .forEach(conflict -> shop.operator().acknowledge(conflict, Operator.AUDIT));
+    openConflicts.stream().filter(it -> !it.isResolutionRequired()).forEach(this::acknowledge);
+  }
+
+  /** Also tries the conflicts that the library says cannot be acknowledged. */
+  void acknowledgeAll() {
+    openConflicts.forEach(this::acknowledge);
+  }
+
+  private void acknowledge(WorkConflict conflict) {
+    try {
+      shop.operator().acknowledge(conflict, Operator.AUDIT);
+    } catch (FenceException e) {
+      if (e.problem() != Problem.EVIDENCE_REQUIRED || conflict.work().effect() != Effect.UNKNOWN) {
+        throw e;
+      }
+    }
   }
 
   /** Reads all jobs and checks them, without changing anything. */

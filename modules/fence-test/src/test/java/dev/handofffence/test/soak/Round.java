@@ -33,7 +33,7 @@ final class Round {
           .map(Duration::parse)
           .toList();
 
-  private static final RetentionPolicy RETENTION =
+  static final RetentionPolicy RETENTION =
       RetentionPolicy.of(Duration.ofDays(2), Duration.ofDays(400));
 
   private final Shop shop;

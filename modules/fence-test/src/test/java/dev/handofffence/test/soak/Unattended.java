@@ -41,8 +41,9 @@ record Unattended(Shop shop) {
       quiet = states().equals(before) ? quiet + 1 : 0;
     }
     shop.resends.checkFollowUps();
-    // An alert must outlast an operator who clears whatever can be cleared without a decision.
-    shop.oracle.check();
+    // An alert must outlast retention, and an operator who clears it without a decision.
+    shop.oracle.acknowledgeAll();
+    shop.store().purge(Round.RETENTION, Simulation.TIMEOUT);
     shop.oracle.observe();
     Alerts alerts = Alerts.of(shop.operator());
     if (alerts.fires("FenceFailoverDetected")) {
@@ -82,7 +83,9 @@ record Unattended(Shop shop) {
         continue;
       }
       if (job(order).state().isTerminal()) {
-        checkFinishedJob(order, alerts);
+        if (checkFinishedJob(order, alerts)) {
+          counted.add(order);
+        }
       } else if (isBlocked(order)) {
         leave(order, "an earlier job has its ordering key");
         requireAlert(alerts.value("FenceWorkBlocked", deployment.name) > 0, order, "a blocked");
@@ -106,16 +109,22 @@ record Unattended(Shop shop) {
     }
   }
 
-  private void checkFinishedJob(Order order, Alerts alerts) {
+  /** Checks a finished, ambiguous job, and returns whether the alert for jobs must count it. */
+  private boolean checkFinishedJob(Order order, Alerts alerts) {
+    boolean isCounted = job(order).needsAttention();
     if (shop.oracle.hasOpenConflict(order)) {
       leave(order, "a finished job has a conflict");
       requireAlert(
           alerts.value("FenceWorkConflict", order.deployment.name) > 0, order, "a disputed");
-    } else {
+    } else if (order.has(Mark.DOUBTED_BY_FAILOVER)) {
       // Failovers has checked the alert that these jobs shared.
       leave(order, "a failover made the effect of a finished job unknown");
-      requireAlert(order.has(Mark.DOUBTED_BY_FAILOVER), order, "a finished and ambiguous");
+      shop.journal.require(!isCounted, order, "a job's alert outlasts that of its failover");
+    } else {
+      leave(order, "a finished job has an open request");
+      requireAlert(isCounted, order, "a finished and ambiguous");
     }
+    return isCounted;
   }
 
   private void requireAlert(boolean fires, Order order, String kind) {
