@@ -158,6 +158,53 @@ class NeedsAttentionTest {
     assertJob(WorkStatus.FAILED, false);
   }
 
+  @Test
+  void resolvedReversalThatAFailoverPutsInDoubt_leavesTheAlertToTheFailover() {
+    shop.attempt(ORDER, Reply.PAY);
+    shop.webhook(shop.bank.first(ORDER).decline());
+    shop.resolve(shop.byId(ORDER), Evidence.notApplied());
+    shop.rotateEpoch();
+    shop.cancelAsOperator(shop.byId(ORDER)); // stores the loss
+
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+    assertJob(WorkStatus.SUCCEEDED, false);
+  }
+
+  @Test
+  void finishedJobWithAnOpenRequest_isNotPurgedUntilItIsResolved() {
+    shop.deploy(ProviderSafety.IDEMPOTENT);
+    shop.attempt(ORDER, Reply.TIME_OUT, Reply.PAY);
+    shop.runLater();
+    Bank.Operation payment = shop.bank.first(ORDER).decline();
+    shop.correct(shop.byId(ORDER), Shop.evidence(payment).reference(payment.reference));
+    shop.run();
+    assertThat(shop.conflicts(ORDER)).isEmpty();
+
+    shop.purge();
+    assertJob(WorkStatus.SUCCEEDED, true);
+
+    shop.resolve(shop.byId(ORDER), Evidence.notApplied());
+    shop.run();
+    shop.purge();
+    assertThat(shop.view(ORDER).isPurged()).isTrue();
+  }
+
+  @Test
+  void pendingJobWithALossAtAnUnknownDestination_isFinishedByItsLookup() {
+    shop.attempt(ORDER, Reply.ACCEPT);
+    shop.account = Optional.of(Shop.OTHER_ACCOUNT);
+    shop.attempt("other", Reply.PAY);
+    shop.rotateEpoch();
+    shop.account = Optional.empty();
+    shop.run();
+    shop.bank.first(ORDER).pay();
+
+    shop.advance(Duration.ofHours(25));
+    shop.run();
+
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
+  }
+
   private void assertJob(WorkStatus status, boolean needsAttention) {
     int expected = needsAttention ? 1 : 0;
     assertThat(shop.view(ORDER).status()).isEqualTo(status);
