@@ -122,7 +122,7 @@ FROM (VALUES
           ('runtime', 'work', 'SELECT', NULL),
           ('runtime', 'work', 'UPDATE',
            'finished_at deadline_at not_before cancel_requested_at revision failover_no final_state effect rank '
-           'rejected yes_reported reference code ordering_position follow_up_at lookup_until'),
+           'rejected yes_reported own_doubt reference code ordering_position follow_up_at lookup_until'),
           ('runtime', 'work_event', 'INSERT', NULL),
           ('runtime', 'work_event', 'SELECT', NULL),
           ('runtime', 'work_history', 'SELECT', NULL),
@@ -237,7 +237,7 @@ FROM (VALUES
           ('operator', 'work', 'SELECT', NULL),
           ('operator', 'work', 'UPDATE',
            'finished_at deadline_at not_before cancel_requested_at revision failover_no final_state effect rank '
-           'rejected yes_reported reference code ordering_position follow_up_at'),
+           'rejected yes_reported own_doubt reference code ordering_position follow_up_at'),
           ('operator', 'work_event', 'INSERT', NULL),
           ('operator', 'work_event', 'SELECT', NULL),
           ('operator', 'work_history', 'SELECT', NULL),

@@ -212,14 +212,8 @@ SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_ke
        CASE WHEN NOT l.awaits_review THEN w.reference END AS reference,
        w.rejected, w.deadline_at, w.not_before, w.cancel_requested_at, w.ordering_key, w.description,
        (w.final_state IS NOT NULL OR w.effect <> 'yes') AND w.payload IS NOT NULL AS unsuccessful,
-       -- A failover has its own alert, so a job with a loss needs a report that puts it in doubt as well.
-       w.effect = 'unknown' AND w.effect IS NOT NULL AND w.payload IS NOT NULL
-           AND (SELECT bool_or(o.kind = 'lost') IS NOT TRUE
-                           OR coalesce(w.final_state, 'succeeded') = 'succeeded'
-                           OR coalesce(max(o.entry) FILTER (WHERE o.kind IN ('unanswered', 'accepted', 'applied')), 0)
-                               > coalesce(max(o.entry) FILTER (WHERE o.kind = 'absent'), 0)
-                FROM durable.outcome o
-                WHERE o.scope_key = w.scope_key AND o.work_id = w.work_id) AS needs_attention
+       -- A failover has its own alert.
+       w.effect = 'unknown' AND w.payload IS NOT NULL AND w.own_doubt IS TRUE AS needs_attention
 FROM durable.work w,
      durable.latest_failover t,
      LATERAL (SELECT (w.effect = 'no' AND w.failover_no < t.lossy_failover_no) IS TRUE AS awaits_review) l;

@@ -82,6 +82,9 @@ public final class Change {
   /** Whether the job has an open request that a key or an idempotent effect protects. */
   boolean repeatsSafely;
 
+  /** Whether the effect is unknown for a reason other than a loss. */
+  boolean hasOwnDoubt;
+
   /** Whether the cause reported nothing that was not known already. */
   boolean isRepeat;
 

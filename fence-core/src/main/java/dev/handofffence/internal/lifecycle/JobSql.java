@@ -412,6 +412,7 @@ final class JobSql {
         .set(WORK.FAILOVER_NO, ifFinished(row -> row.failoverNo))
         .set(WORK.RANK, ifFinished(row -> (short) row.rank))
         .set(WORK.REJECTED, ifFinished(row -> row.rejected))
+        .set(WORK.OWN_DOUBT, c -> isFinished(c) ? c.hasOwnDoubt : null)
         .set(WORK.REFERENCE, ifFinished(row -> row.reference))
         .set(WORK.CODE, ifFinished(row -> row.code))
         .set(

@@ -421,6 +421,12 @@ final class Ledger {
     return openRequests.stream().anyMatch(request -> !request.isLoss());
   }
 
+  /** Whether the effect would be unknown even if no loss were open. */
+  boolean hasOwnDoubt() {
+    return effect == Effect.UNKNOWN
+        && (hasSuccess() || openOperation().isPresent() || hasOpenAttempt());
+  }
+
   List<Fact> openLosses() {
     return openRequests.stream().map(Request::report).filter(Fact::isLoss).toList();
   }
