@@ -241,6 +241,7 @@ BEGIN
                                             WHERE p.scope_key = scope AND p.work_id = w.work_id AND p.state = 'applied'
                                             OFFSET 0))
                                AND (w.finished_at >= cutoff) IS NOT TRUE
+                               AND w.own_doubt IS NOT TRUE
                                AND NOT durable.awaits_follow_up(w.follow_up_at)
                                AND cutoff > (SELECT max(h.recorded_at) - durable.simulated_since(max(h.recorded_at))
                                              FROM durable.work_history h
@@ -433,7 +434,9 @@ BEGIN
         WHEN EXISTS (SELECT FROM durable.conflict c WHERE c.scope_key = scope AND c.work_id = job)
             THEN CASE (SELECT w.effect FROM durable.work w WHERE w.scope_key = scope AND w.work_id = job)
                      WHEN 'unknown' THEN 'the effect is disputed, so the job must be resolved first'
-                     ELSE 'a conflict is still open' END END;
+                     ELSE 'a conflict is still open' END
+        WHEN (SELECT w.needs_attention FROM durable.finished_work w WHERE w.scope_key = scope AND w.work_id = job)
+            THEN 'the effect is unknown, so the job must be resolved first' END;
     IF refusal IS NULL AND NOT is_erased THEN
         DELETE FROM durable.operator_command c WHERE (c.scope_key = scope) IS TRUE AND c.work_id = job;
         PERFORM durable.purge_jobs(scope, ARRAY [job], false);
@@ -489,7 +492,9 @@ BEGIN
                            AND (w.scope_key = scope AND durable.awaits_follow_up(w.follow_up_at)) IS TRUE)
                 THEN 'a job was sent twice, and its follow-up lookup is pending'
             WHEN EXISTS (SELECT FROM durable.conflict c WHERE c.scope_key = scope)
-                THEN 'a conflict is still open; resolve its job if the effect is disputed, or else acknowledge it' END;
+                THEN 'a conflict is still open; resolve its job if the effect is disputed, or else acknowledge it'
+            WHEN EXISTS (SELECT FROM durable.finished_work w WHERE w.scope_key = scope AND w.needs_attention)
+                THEN 'the effect of a job is unknown, so that job must be resolved first' END;
     END IF;
     IF refusal IS NOT NULL THEN
         RETURN NEXT;
