@@ -1237,6 +1237,7 @@ set
   failover_no = bound.failover_no,
   rank = bound.rank,
   rejected = bound.rejected,
+  own_doubt = bound.own_doubt,
   reference = bound.reference,
   code = bound.code,
   ordering_position = bound.ordering_position,
@@ -1295,6 +1296,10 @@ from unnest(
     as boolean[]
   ),
   cast(
+    :bound_own_doubt
+    as boolean[]
+  ),
+  cast(
     :bound_reference
     as text[]
   ),
@@ -1324,6 +1329,7 @@ from unnest(
   failover_no,
   rank,
   rejected,
+  own_doubt,
   reference,
   code,
   ordering_position,
