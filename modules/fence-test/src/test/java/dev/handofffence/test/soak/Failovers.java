@@ -1,6 +1,8 @@
 package dev.handofffence.test.soak;
 
 import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
+import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
+import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
 
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.operator.AuditInfo;
@@ -94,6 +96,9 @@ final class Failovers {
     pause.run();
     shop.runWorker();
     shop.oracle.check();
+    if (shop.random.nextBoolean()) {
+      new Operator(shop).releaseManualJobs();
+    }
     acknowledge();
     // Evidence without a job protects these orders even after the replay period.
     pause.run();
@@ -181,15 +186,22 @@ final class Failovers {
       return;
     }
     shop.journal.count("lost jobs that are repeated");
+    shop.enqueue(order);
     for (Operation lost : order.records.live()) {
       ProviderSafety safety = order.deployment.endpoint().safety();
-      if (safety == MANUAL_RESOLUTION) {
-        order.limits.add(KnownLimit.LOST_MANUAL_ENQUEUE);
-      } else if (!hasReconciler && shop.now().isAfter(lost.request.sentAt().plus(OLD_KEY_AGE))) {
+      // A stalled worker can have recorded the failover long before this enqueue.
+      Instant replayEnd =
+          latest()
+              .detectedAt()
+              .plus(Duration.ofHours(hasReconciler && safety != MANUAL_RESOLUTION ? 12 : 1));
+      if (safety != RECONCILE_BEFORE_RETRY && shop.now().isAfter(replayEnd)) {
+        order.limits.add(KnownLimit.LATE_ENQUEUE);
+      } else if (safety == PROVIDER_KEYED
+          && !hasReconciler
+          && shop.now().isAfter(lost.request.sentAt().plus(OLD_KEY_AGE))) {
         order.limits.add(KnownLimit.OLD_KEY_WITHOUT_RECONCILER);
       }
     }
-    shop.enqueue(order);
   }
 
   private void doubtFinishedJobs() {

@@ -11,10 +11,10 @@ enum KnownLimit {
   SLOW_REQUEST,
 
   /**
-   * A {@code MANUAL_RESOLUTION} job charged the customer. A failover then lost the job, and the
-   * application enqueued it again.
+   * A failover lost a job that had charged the customer, and the application enqueued it again only
+   * after the replay period.
    */
-  LOST_MANUAL_ENQUEUE,
+  LATE_ENQUEUE,
   /**
    * A keyed job without a reconciler charged the customer, and a failover then lost the job. The
    * application enqueued the job again when more than half of the idempotency window had passed.
@@ -41,6 +41,6 @@ enum KnownLimit {
           || order.hasLostAttempt
           || !order.records.all().stream().allMatch(Operation::isLive);
     }
-    return this != LOST_MANUAL_ENQUEUE;
+    return true;
   }
 }

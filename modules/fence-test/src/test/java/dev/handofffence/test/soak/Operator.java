@@ -10,6 +10,7 @@ import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkRevision;
 import dev.handofffence.operator.WorkView;
 import dev.handofffence.test.soak.Operation.Status;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -111,6 +112,28 @@ final class Operator {
             .orElse(true),
         order,
         "a resolution disagrees with the effect that was read");
+  }
+
+  /**
+   * Resolves the jobs whose lost attempts the providers' records show, and releases all other
+   * suspended jobs. The library must refuse those that have an unanswered attempt of their own.
+   */
+  void releaseManualJobs() {
+    List<WorkRevision> others = new ArrayList<>();
+    for (Order order : shop.oracle.openOrders()) {
+      WorkView job = shop.oracle.job(order).orElseThrow();
+      if (job.state() != WorkState.SUSPENDED || order.runningAttempts.get() > 0) {
+        continue;
+      }
+      if (!order.hasLostAttempt || order.records.live().isEmpty()) {
+        others.add(WorkRevision.of(job.scope(), job.workId(), job.revision()));
+      } else if (!order.deployment.reconciles()) {
+        resolve(order, job);
+      }
+    }
+    shop.journal.log("the operator releases the manual jobs");
+    CommandResult result = shop.operator().failovers().release(WorkFilter.exactly(others), AUDIT);
+    shop.journal.count("released jobs", result.changed());
   }
 
   /** Withdraws the effect of a job whose reversal the provider has not reported. */
