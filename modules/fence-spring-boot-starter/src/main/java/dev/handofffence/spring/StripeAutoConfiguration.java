@@ -3,10 +3,12 @@ package dev.handofffence.spring;
 import dev.handofffence.stripe.StripeAccount;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.Environment;
 
@@ -35,5 +37,18 @@ class StripeAutoConfiguration {
       account = account.url(settings.url());
     }
     return settings.timeout() == null ? account : account.timeout(settings.timeout());
+  }
+
+  /** Publishes the customer actions of every account bean, including the application's own. */
+  @Bean
+  static BeanPostProcessor fenceStripeCustomerActions(ApplicationEventPublisher events) {
+    return new BeanPostProcessor() {
+      @Override
+      public Object postProcessAfterInitialization(Object bean, String name) {
+        return bean instanceof StripeAccount account
+            ? account.onCustomerAction(events::publishEvent)
+            : bean;
+      }
+    };
   }
 }

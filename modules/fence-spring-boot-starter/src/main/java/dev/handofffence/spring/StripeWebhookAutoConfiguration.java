@@ -13,7 +13,6 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
-import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.Environment;
 import org.springframework.http.MediaType;
@@ -34,16 +33,13 @@ class StripeWebhookAutoConfiguration {
       Environment environment,
       WorkQueue queue,
       ObjectProvider<StripeAccount> account,
-      List<WorkDefinition<?, ?>> definitions,
-      ApplicationEventPublisher events) {
+      List<WorkDefinition<?, ?>> definitions) {
     // Unlike binding, getProperty() fails for a placeholder that is not resolved.
     if (environment.getProperty("fence.stripe.webhook-secret") == null) {
       return null;
     }
     String secret = Objects.requireNonNull(properties.stripe().webhookSecret());
-    StripeWebhook webhook =
-        StripeWebhook.of(queue, account.getObject(), secret, definitions)
-            .onCustomerAction(events::publishEvent);
+    StripeWebhook webhook = StripeWebhook.of(queue, account.getObject(), secret, definitions);
     return RouterFunctions.route()
         .POST(
             properties.stripe().webhookPath(),

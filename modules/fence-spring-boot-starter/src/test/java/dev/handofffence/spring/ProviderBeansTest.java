@@ -11,8 +11,8 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.mail.MailServer;
+import dev.handofffence.stripe.CustomerAction;
 import dev.handofffence.stripe.StripeAccount;
-import dev.handofffence.stripe.StripeWebhook;
 import dev.handofffence.test.FakeMailServer;
 import dev.handofffence.test.FakeStripe;
 import jakarta.mail.Message.RecipientType;
@@ -47,7 +47,7 @@ class ProviderBeansTest {
     final List<String> awaited = new CopyOnWriteArrayList<>();
 
     @EventListener
-    void askCustomer(StripeWebhook.CustomerAction action) {
+    void askCustomer(CustomerAction action) {
       awaited.add(action.paymentIntent());
     }
 

@@ -12,7 +12,9 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import java.net.URI;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import okhttp3.OkHttpClient;
 
 /** The implementation of {@link StripeAccount}. */
@@ -35,15 +37,22 @@ final class DefaultStripeAccount extends DefaultStripeAdapters implements Stripe
   private final String url;
   private final Duration timeout;
   private final OkHttpClient http;
+  private final Consumer<CustomerAction> listener;
   private volatile boolean isKeyVerified;
 
   private DefaultStripeAccount(
-      String id, String apiKey, String url, Duration timeout, OkHttpClient http) {
+      String id,
+      String apiKey,
+      String url,
+      Duration timeout,
+      OkHttpClient http,
+      Consumer<CustomerAction> listener) {
     this.id = id;
     this.apiKey = apiKey;
     this.url = url;
     this.timeout = timeout;
     this.http = http;
+    this.listener = listener;
   }
 
   static StripeAccount of(String id, String apiKey) {
@@ -56,7 +65,12 @@ final class DefaultStripeAccount extends DefaultStripeAdapters implements Stripe
     }
     var http = new OkHttpClient.Builder().connectTimeout(Duration.ofSeconds(5));
     return new DefaultStripeAccount(
-        id, apiKey, "https://api.stripe.com", Duration.ofSeconds(80), Transport.configure(http));
+        id,
+        apiKey,
+        "https://api.stripe.com",
+        Duration.ofSeconds(80),
+        Transport.configure(http),
+        action -> {});
   }
 
   static <P> WorkContract<P, String> contract(String name, Class<P> payload) {
@@ -70,7 +84,8 @@ final class DefaultStripeAccount extends DefaultStripeAdapters implements Stripe
     if (!isHttpUrl(requireNonNull(url, "url"))) {
       throw invalid("url must be an HTTP or HTTPS URL, such as https://api.stripe.com");
     }
-    return new DefaultStripeAccount(id, apiKey, url.replaceFirst("/$", ""), timeout, http);
+    return new DefaultStripeAccount(
+        id, apiKey, url.replaceFirst("/$", ""), timeout, http, listener);
   }
 
   @Override
@@ -78,13 +93,29 @@ final class DefaultStripeAccount extends DefaultStripeAdapters implements Stripe
     if (timeout.compareTo(Duration.ofMillis(1)) < 0 || timeout.compareTo(Duration.ofHours(1)) > 0) {
       throw invalid("timeout must be between 1 ms and 1 hour, but was " + timeout);
     }
-    return new DefaultStripeAccount(id, apiKey, url, timeout, http);
+    return new DefaultStripeAccount(id, apiKey, url, timeout, http, listener);
   }
 
   @Override
   public StripeAccount httpClient(OkHttpClient http) {
     return new DefaultStripeAccount(
-        id, apiKey, url, timeout, Transport.configure(http.newBuilder()));
+        id, apiKey, url, timeout, Transport.configure(http.newBuilder()), listener);
+  }
+
+  @Override
+  public StripeAccount onCustomerAction(Consumer<? super CustomerAction> added) {
+    return new DefaultStripeAccount(
+        id, apiKey, url, timeout, http, listener.andThen(requireNonNull(added, "listener")));
+  }
+
+  void askCustomer(Kind kind, Operation payment) {
+    Map<String, String> metadata = Map.copyOf(payment.metadata());
+    listener.accept(
+        new Views.CustomerAction(
+            metadata.getOrDefault(kind.scope, ""),
+            metadata.getOrDefault(kind.contract, ""),
+            payment.id(),
+            metadata));
   }
 
   @Override

@@ -7,18 +7,15 @@ import com.stripe.StripeClient;
 import com.stripe.exception.StripeException;
 import dev.handofffence.Evidence;
 import dev.handofffence.OutcomeStatus;
-import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
+import dev.handofffence.stripe.JobTypes.Job;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The implementation of {@link StripeWebhook}. */
@@ -36,31 +33,20 @@ final class DefaultStripeWebhook implements StripeWebhook {
   /** The statuses of a dispute in which the money has been taken back. */
   private static final Set<String> WITHDRAWN = Set.of("needs_response", "under_review", "lost");
 
-  private record JobType(WorkContract<?, String> contract, StripeAdapter<?> adapter) {}
-
-  /** The job that an operation's metadata names. */
-  private record Job(Kind kind, WorkContract<?, String> contract, String scope, UUID providerKey) {}
-
   private final WorkQueue queue;
   private final DefaultStripeAccount account;
   private final String secret;
-  private final List<JobType> types;
-  private final Consumer<CustomerAction> listener;
+  private final JobTypes types;
 
   private long unloggedRefusals;
   private long nextLogAt = System.nanoTime();
 
   private DefaultStripeWebhook(
-      WorkQueue queue,
-      DefaultStripeAccount account,
-      String secret,
-      List<JobType> types,
-      Consumer<CustomerAction> listener) {
+      WorkQueue queue, DefaultStripeAccount account, String secret, JobTypes types) {
     this.queue = requireNonNull(queue, "queue");
     this.account = requireNonNull(account, "account");
     this.secret = secret;
     this.types = types;
-    this.listener = requireNonNull(listener, "listener");
   }
 
   static StripeWebhook of(
@@ -74,26 +60,7 @@ final class DefaultStripeWebhook implements StripeWebhook {
           "secret must be the signing secret that Stripe has issued for the endpoint, which is"
               + " whsec_ and at least 32 random characters; anyone who can guess it can report a payment");
     }
-    List<JobType> types = definitions.stream().flatMap(each -> typeOf(each).stream()).toList();
-    if (types.isEmpty()) {
-      throw DefaultStripeAccount.invalid("definitions must include one that has a Stripe adapter");
-    }
-    return new DefaultStripeWebhook(queue, account, secret, types, action -> {});
-  }
-
-  /** A wrapper of an adapter passes on its reconciler, which is the adapter itself. */
-  @SuppressWarnings("unchecked") // the result of a Stripe adapter is a string
-  private static Optional<JobType> typeOf(WorkDefinition<?, ?> definition) {
-    return definition.adapter().flatMap(each -> each.reconciler()).orElse(null)
-            instanceof StripeAdapter<?> adapter
-        ? Optional.of(new JobType((WorkContract<?, String>) definition.contract(), adapter))
-        : Optional.empty();
-  }
-
-  @Override
-  public StripeWebhook onCustomerAction(Consumer<? super CustomerAction> listener) {
-    requireNonNull(listener, "listener");
-    return new DefaultStripeWebhook(queue, account, secret, types, this.listener.andThen(listener));
+    return new DefaultStripeWebhook(queue, account, secret, JobTypes.of(account, definitions));
   }
 
   @Override
@@ -153,20 +120,18 @@ final class DefaultStripeWebhook implements StripeWebhook {
     }
     Operation operation = object.toOperation();
     Response response = IGNORED;
-    for (Job job : jobsOf(type, operation)) {
+    for (Job job : types.jobsOf(type, operation.metadata())) {
       boolean isAnswer =
           event
               .at("request")
               .text("idempotency_key")
-              .equals(Optional.of(job.providerKey.toString()));
+              .equals(Optional.of(job.providerKey().toString()));
       Charges<StripeException> charges = isAnswer ? List::of : chargesOf(operation.id());
-      Evidence<String> evidence = operation.evidence(job.kind, charges);
+      Evidence<String> evidence = operation.evidence(job.kind(), charges);
       if (!evidence.isUnknown()) {
         response = report(job, operation, evidence);
-      } else if (job.kind != Kind.REFUND && operation.awaitsCustomer(charges)) {
-        listener.accept(
-            new Views.CustomerAction(
-                job.scope, job.contract.name(), operation.id(), operation.metadata()));
+      } else if (job.kind() != Kind.REFUND && operation.awaitsCustomer(charges)) {
+        account.askCustomer(job.kind(), operation);
         response = CUSTOMER_ACTION;
       }
     }
@@ -183,7 +148,7 @@ final class DefaultStripeWebhook implements StripeWebhook {
     Operation payment =
         Operation.of(stripe.v1().paymentIntents().retrieve(id.get(), account.options().build()));
     Response response = IGNORED;
-    for (Job job : jobsOf(Kind.PAYMENT.object, payment)) {
+    for (Job job : types.jobsOf(Kind.PAYMENT.object, payment.metadata())) {
       if (chargesOf(payment.id()).isBankDebit()) {
         response =
             report(job, payment, Evidence.rejected(dispute.text("reason").orElse("returned")));
@@ -196,33 +161,11 @@ final class DefaultStripeWebhook implements StripeWebhook {
     return Charges.of(account.transport().client(), paymentIntent, account.options().build());
   }
 
-  /** A captured PaymentIntent has two jobs. */
-  private List<Job> jobsOf(String object, Operation operation) {
-    List<Job> jobs = new ArrayList<>();
-    for (JobType type : types) {
-      Kind kind = type.adapter.kind();
-      String key = operation.metadata().getOrDefault(kind.providerKey, "");
-      String scope = operation.metadata().getOrDefault(kind.scope, "");
-      if (kind.object.equals(object)
-          && type.contract.name().equals(operation.metadata().get(kind.contract))
-          && key.matches("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}")
-          && scope.matches("[A-Za-z0-9._:-]{1,200}")
-          && type.adapter
-              .accounts()
-              .find(scope)
-              .map(DefaultStripeAccount::name)
-              .equals(Optional.of(account.name()))) {
-        jobs.add(new Job(kind, type.contract, scope, UUID.fromString(key)));
-      }
-    }
-    return jobs;
-  }
-
   private Response report(Job job, Operation operation, Evidence<String> evidence) {
     OutcomeStatus status =
         queue
-            .scope(job.scope)
-            .reportOutcome(job.contract, job.providerKey, operation.id(), evidence);
+            .scope(job.scope())
+            .reportOutcome(job.contract(), job.providerKey(), operation.id(), evidence);
     return new Views.Response(200, status.name());
   }
 }

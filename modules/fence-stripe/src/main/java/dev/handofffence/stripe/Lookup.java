@@ -6,6 +6,10 @@ import com.stripe.net.RequestOptions;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.Evidence;
 import dev.handofffence.Work;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Lookup {
 
+  private final DefaultStripeAccount account;
   private final Kind kind;
   private final Request request;
   private final Work<?, ?> work;
@@ -21,9 +26,11 @@ final class Lookup {
   private final StripeClient stripe;
   private final RequestOptions options;
 
-  private @Nullable Evidence<String> answer;
+  /** The outcomes of the job's operations, by ID. */
+  private final Map<String, List<Evidence<String>>> found = new LinkedHashMap<>();
+
+  private final List<Operation> awaitingCustomer = new ArrayList<>();
   private @Nullable StripeException failure;
-  private boolean hasOpenOperation;
 
   Lookup(
       DefaultStripeAccount account,
@@ -31,6 +38,7 @@ final class Lookup {
       Request request,
       Work<?, ?> work,
       CancellationToken cancellation) {
+    this.account = account;
     this.kind = kind;
     this.request = request;
     this.work = work;
@@ -44,25 +52,39 @@ final class Lookup {
         work.reference()
             .map(id -> after -> Request.Page.of(request.retrieve(stripe, id, options))));
     boolean hasSeenAll = read(request.list(stripe, options));
-    read(request.search(stripe, work.providerKey(), options));
-    if (answer != null) {
-      return answer;
-    } else if (hasSeenAll) {
-      // A failed operation does not reject the job, because a later request may still arrive.
-      return hasOpenOperation || work.reference().isPresent()
-          ? Evidence.unknown()
-          : Evidence.notFound();
-    } else if (failure != null) {
-      throw failure;
+    if (!hasSuccess()) {
+      read(request.search(stripe, work.providerKey(), options));
     }
-    return Evidence.unknown();
+    if (!hasSuccess()) {
+      awaitingCustomer.forEach(payment -> account.askCustomer(kind, payment));
+    }
+    List<Evidence<String>> outcomes = new ArrayList<>();
+    found.values().forEach(outcomes::addAll);
+    if (!hasNamedOperation() && (!hasSeenAll || work.reference().isPresent())) {
+      if (failure != null && !hasSuccess()) {
+        throw failure;
+      }
+      outcomes.add(Evidence.unknown()); // stands for the operations that were not seen
+    }
+    return Evidence.allOf(outcomes);
   }
 
-  /** Reads until there is an answer. Returns whether it has read the whole listing. */
+  private boolean hasSuccess() {
+    return found.values().stream().flatMap(List::stream).anyMatch(Evidence::isApplied);
+  }
+
+  private boolean hasNamedOperation() {
+    return work.reference().filter(found::containsKey).isPresent();
+  }
+
+  /** Returns whether it has read the whole listing. */
   private boolean read(Optional<Request.Listing> listing) {
     try {
       String after = null;
-      while (listing.isPresent() && answer == null) {
+      while (listing.isPresent() && !hasNamedOperation()) {
+        if (cancellation.isCanceled() && hasSuccess()) {
+          return false; // a long listing must not lose the success
+        }
         cancellation.throwIfCanceled();
         Request.Page page = listing.get().after(after);
         for (Operation operation : page.operations()) {
@@ -89,17 +111,12 @@ final class Lookup {
         work.reference()
             .map(operation.id()::equals)
             .orElseGet(() -> request.caused(operation, work.providerKey()));
-    if (isWanted && answer == null) {
+    if (isWanted && !found.containsKey(operation.id())) {
       Charges<StripeException> charges = Charges.of(stripe, operation.id(), options);
-      Evidence<String> evidence = operation.evidence(kind, charges);
-      // A debit that was returned leaves its PaymentIntent succeeded.
-      if (kind == Kind.PAYMENT && evidence.isApplied() && charges.isDisputedDebit()) {
-        evidence = Evidence.unknown();
+      if (kind != Kind.REFUND && operation.awaitsCustomer(charges)) {
+        awaitingCustomer.add(operation);
       }
-      hasOpenOperation |= evidence.isUnknown();
-      if (evidence.isApplied() || work.reference().isPresent()) {
-        answer = evidence;
-      }
+      found.put(operation.id(), operation.outcomes(kind, charges));
     }
   }
 }

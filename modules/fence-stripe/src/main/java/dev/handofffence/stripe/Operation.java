@@ -9,6 +9,7 @@ import com.stripe.model.StripeError;
 import dev.handofffence.Evidence;
 import dev.handofffence.WorkExit;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
@@ -103,6 +104,18 @@ record Operation(String id, String status, @Nullable String failure, Map<String,
               : Evidence.rejected(failure);
       default -> Evidence.unknown();
     };
+  }
+
+  /**
+   * Returns all that has happened, with the reference. A returned debit leaves its PaymentIntent
+   * succeeded, so it has two outcomes.
+   */
+  <X extends Exception> List<Evidence<String>> outcomes(Kind kind, Charges<X> charges) throws X {
+    Evidence<String> evidence = evidence(kind, charges);
+    if (kind == Kind.PAYMENT && evidence.isApplied() && charges.isDisputedDebit()) {
+      return List.of(evidence, Evidence.<String>rejected("disputed").reference(id));
+    }
+    return List.of(evidence.isUnknown() ? evidence : evidence.reference(id));
   }
 
   /** Returns the exit of the attempt whose request got this answer. */

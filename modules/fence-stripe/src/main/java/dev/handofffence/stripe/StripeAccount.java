@@ -4,6 +4,7 @@ import dev.handofffence.FenceException;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import java.time.Duration;
+import java.util.function.Consumer;
 import okhttp3.OkHttpClient;
 
 /**
@@ -82,4 +83,18 @@ public sealed interface StripeAccount extends StripeAdapters permits DefaultStri
    * @return a copy with this setting
    */
   StripeAccount httpClient(OkHttpClient http);
+
+  /**
+   * Adds a listener for payments and holds that wait for the customer, usually to authenticate.
+   * Create the adapters and the {@link StripeWebhook} with the returned account. Default: none.
+   *
+   * <p>The listener is called for Stripe's event, and by every lookup that finds the payment
+   * waiting. It is therefore called within a day even if no event arrives. It can also be called
+   * after the payment has finished. To ask the customer only once, enqueue a job whose key is the
+   * ID of the PaymentIntent.
+   *
+   * @param listener must be thread-safe; if it throws, the event or lookup fails and is repeated
+   * @return a copy with this setting
+   */
+  StripeAccount onCustomerAction(Consumer<? super CustomerAction> listener);
 }

@@ -9,9 +9,7 @@ import dev.handofffence.WorkQueue;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,16 +49,6 @@ public sealed interface StripeWebhook permits DefaultStripeWebhook {
   }
 
   /**
-   * Adds a listener for payments and holds that wait for the customer, usually to authenticate.
-   * Default: none.
-   *
-   * @param listener called by {@link #receive}; if it throws, Stripe delivers the event again. It
-   *     can be called more than once for a payment, and after that payment has finished.
-   * @return a copy with this setting
-   */
-  StripeWebhook onCustomerAction(Consumer<? super CustomerAction> listener);
-
-  /**
    * Handles one delivery. Uses the current transaction if there is one, and otherwise commits its
    * own. For a dispute, a later failure or a canceled hold, it first asks Stripe for the payment's
    * charges. If this method throws, respond with HTTP 500, so that Stripe delivers the event again.
@@ -95,25 +83,5 @@ public sealed interface StripeWebhook permits DefaultStripeWebhook {
      * OutcomeStatus}}
      */
     String body();
-  }
-
-  /**
-   * A PaymentIntent that waits for the customer. Retrieve it from Stripe for its current status and
-   * its client secret.
-   *
-   * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
-   */
-  interface CustomerAction {
-    /** {@return the scope of the job} */
-    String scope();
-
-    /** {@return the name of the job's contract} */
-    String contract();
-
-    /** {@return the ID of the PaymentIntent} */
-    String paymentIntent();
-
-    /** {@return its metadata, in which you can put the ID of your order} */
-    Map<String, String> metadata();
   }
 }

@@ -11,7 +11,7 @@ final class Views {
 
   record CustomerAction(
       String scope, String contract, String paymentIntent, Map<String, String> metadata)
-      implements StripeWebhook.CustomerAction {
+      implements dev.handofffence.stripe.CustomerAction {
 
     @Override
     public String toString() {

@@ -20,7 +20,6 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import okhttp3.OkHttpClient;
@@ -59,11 +58,13 @@ abstract class StripeFixture {
   /** GET requests for these paths fail. */
   final List<String> brokenPaths = new CopyOnWriteArrayList<>();
 
+  final List<CustomerAction> actions = new CopyOnWriteArrayList<>();
   final StripeAccount account =
       StripeAccount.of(FakeStripe.ACCOUNT, "sk_test_1")
           .url(stripe.url())
+          .onCustomerAction(actions::add)
           .httpClient(watchingClient());
-  final List<StripeWebhook.CustomerAction> actions = new ArrayList<>();
+
   final List<WorkDefinition<String, String>> definitions =
       List.of(
           charges(CHARGE, account),
@@ -79,9 +80,7 @@ abstract class StripeFixture {
   void register(TestWorker worker, WorkQueue queue) {
     this.worker = worker;
     this.queue = queue;
-    webhook =
-        StripeWebhook.of(queue, account, stripe.webhookSecret(), definitions)
-            .onCustomerAction(actions::add);
+    webhook = StripeWebhook.of(queue, account, stripe.webhookSecret(), definitions);
     definitions.forEach(worker::register);
   }
 

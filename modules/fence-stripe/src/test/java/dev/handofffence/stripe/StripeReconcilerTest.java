@@ -7,6 +7,7 @@ import static dev.handofffence.WorkState.CANCELED;
 import static dev.handofffence.WorkState.SUCCEEDED;
 import static dev.handofffence.WorkState.SUSPENDED;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import com.stripe.exception.StripeException;
 import dev.handofffence.Effect;
@@ -14,6 +15,7 @@ import dev.handofffence.SendCheck;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import java.time.Duration;
@@ -195,5 +197,70 @@ class StripeReconcilerTest extends StripeFixture {
     stripe.update("re_1", status);
     waitHours(21 * 24 + 1);
     assertJob(REFUND, state, effect);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void declineBehindAServerError_failsTheJobAfterTheDelay(boolean hasWebhook) {
+    stripe.failNextAfterProcessing();
+    pay("pm_card_chargeDeclined");
+    if (hasWebhook) {
+      deliver(stripe.decline("pi_1", "generic_decline"));
+    }
+    worker.advance(Duration.ofMinutes(45));
+    assertJob(CHARGE, SUSPENDED, UNKNOWN);
+
+    stripe.forgetKeys();
+    waitHours(3);
+    assertThat(stripe.payments()).hasSize(1);
+    assertJob(CHARGE, WorkState.FAILED, NO);
+    assertThat(job(CHARGE).code()).contains("generic_decline");
+    assertThat(job(CHARGE).reference()).contains("pi_1");
+  }
+
+  @Test
+  void declineThatOnlyTheSearchShows_rulesNothingOut() {
+    brokenPaths.add("/v1/payment_intents");
+    stripe.failNextAfterProcessing();
+    pay("pm_card_chargeDeclined");
+    waitHours(3);
+    assertJob(CHARGE, SUSPENDED, UNKNOWN);
+  }
+
+  @Test
+  void secondChargeOfAJob_isAConflict(DataSource database) {
+    stripe.dropNextResponse();
+    pay("pm_card_visa");
+    stripe.forgetKeys();
+    stripe.failNextAfterProcessing();
+    waitHours(2);
+    assertThat(WorkOperator.of(database).conflicts())
+        .extracting(WorkConflict::kind)
+        .containsExactly(WorkConflict.Kind.DUPLICATE_EFFECT);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void customerWhoMustAuthenticate_isAskedWithoutAnEvent(boolean isAnswerLost) {
+    if (isAnswerLost) {
+      stripe.failNextAfterProcessing();
+    }
+    pay("pm_card_authenticationRequired");
+    waitHours(isAnswerLost ? 1 : 25);
+    assertThat(actions)
+        .extracting("scope", "contract", "paymentIntent")
+        .containsOnly(tuple("default", "charge", "pi_1"));
+  }
+
+  @Test
+  void debitThatWasReturnedWithoutAnEvent_isAConflict(DataSource database) {
+    pay("pm_usBankAccount_success");
+    stripe.update("pi_1", "succeeded");
+    stripe.dispute("pi_1", "insufficient_funds");
+    waitHours(25);
+    assertJob(CHARGE, SUSPENDED, UNKNOWN);
+    assertThat(WorkOperator.of(database).conflicts())
+        .singleElement()
+        .matches(WorkConflict::isResolutionRequired);
   }
 }

@@ -1,0 +1,63 @@
+package dev.handofffence.stripe;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+
+/** The application's Stripe jobs. Finds those that the metadata of an account's object names. */
+record JobTypes(DefaultStripeAccount account, List<JobType> all) {
+
+  record JobType(WorkContract<?, String> contract, StripeAdapter<?> adapter) {}
+
+  record Job(Kind kind, WorkContract<?, String> contract, String scope, UUID providerKey) {}
+
+  static JobTypes of(
+      DefaultStripeAccount account, List<? extends WorkDefinition<?, ?>> definitions) {
+    List<JobType> types = definitions.stream().flatMap(each -> typeOf(each).stream()).toList();
+    if (types.isEmpty()) {
+      throw DefaultStripeAccount.invalid("definitions must include one that has a Stripe adapter");
+    }
+    return new JobTypes(requireNonNull(account, "account"), types);
+  }
+
+  /** A wrapper of an adapter passes on its reconciler, which is the adapter itself. */
+  @SuppressWarnings("unchecked") // the result of a Stripe adapter is a string
+  private static Optional<JobType> typeOf(WorkDefinition<?, ?> definition) {
+    return definition.adapter().flatMap(each -> each.reconciler()).orElse(null)
+            instanceof StripeAdapter<?> adapter
+        ? Optional.of(new JobType((WorkContract<?, String>) definition.contract(), adapter))
+        : Optional.empty();
+  }
+
+  /** A captured PaymentIntent has two jobs. */
+  List<Job> jobsOf(String object, Map<String, String> metadata) {
+    List<Job> jobs = new ArrayList<>();
+    for (JobType type : all) {
+      Kind kind = type.adapter.kind();
+      String key = metadata.getOrDefault(kind.providerKey, "");
+      String scope = metadata.getOrDefault(kind.scope, "");
+      if (kind.object.equals(object)
+          && type.contract.name().equals(metadata.get(kind.contract))
+          && key.matches("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}")
+          && scope.matches("[A-Za-z0-9._:-]{1,200}")
+          && usesAccount(type, scope)) {
+        jobs.add(new Job(kind, type.contract, scope, UUID.fromString(key)));
+      }
+    }
+    return jobs;
+  }
+
+  boolean usesAccount(JobType type, String scope) {
+    return type.adapter
+        .accounts()
+        .find(scope)
+        .map(DefaultStripeAccount::name)
+        .equals(Optional.of(account.name()));
+  }
+}
