@@ -17,7 +17,6 @@
   <properties>
     <maven.deploy.skip>false</maven.deploy.skip>
     <flatten.mode>ossrh</flatten.mode>
-    <fastcsv.version>4.1.0</fastcsv.version>
     <picocli.version>4.7.7</picocli.version>
   </properties>
 

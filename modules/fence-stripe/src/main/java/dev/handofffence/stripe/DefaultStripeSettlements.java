@@ -1,0 +1,126 @@
+package dev.handofffence.stripe;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+
+import com.stripe.StripeClient;
+import com.stripe.exception.StripeException;
+import com.stripe.net.RequestOptions;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.Settlement;
+import dev.handofffence.operator.SettlementLine;
+import dev.handofffence.operator.SettlementResult;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkView;
+import dev.handofffence.stripe.ItemizedReport.Item;
+import dev.handofffence.stripe.JobTypes.JobType;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** The implementation of {@link StripeSettlements}. */
+record DefaultStripeSettlements(WorkOperator operator, JobTypes types, @Nullable String scope)
+    implements StripeSettlements {
+
+  @Override
+  public StripeSettlements inScope(String name) {
+    return new DefaultStripeSettlements(operator, types, requireNonNull(name, "scope"));
+  }
+
+  @Override
+  public SettlementResult applyReport(Path report, Instant from, Instant to, AuditInfo audit)
+      throws IOException {
+    List<Item> items =
+        ItemizedReport.read(report, from, to, types).stream()
+            .filter(item -> scope == null || scope.equals(item.job().scope()))
+            .distinct()
+            .toList();
+    Map<String, Kind> contracts = contractsInUse(items);
+    Settlement allScopes = Settlement.of(contracts.keySet(), from, to);
+    Settlement settlement = scope == null ? allScopes : allScopes.inScope(scope);
+    Set<SettlementLine> lines = new LinkedHashSet<>();
+    try {
+      types.account().verifyKey();
+      for (Item item : items) {
+        UUID key = item.job().providerKey();
+        lines.addAll(
+            item.provesSuccess()
+                ? List.of(SettlementLine.applied(item.id()).providerKey(key))
+                : ask(item.job().kind(), item.id(), key));
+      }
+      SettlementResult preview =
+          operator.dryRun().settlements().applyReport(settlement, lines.stream(), audit);
+      for (SettlementResult.Job job : preview.missing()) {
+        addUnlisted(requireNonNull(contracts.get(job.contract())), job, lines);
+      }
+    } catch (StripeException e) {
+      throw new IOException("Stripe could not be asked about an operation; nothing was changed", e);
+    }
+    return operator.settlements().applyReport(settlement, lines.stream(), audit);
+  }
+
+  /** Leaves out the contracts that have never had a job, which the store would refuse. */
+  private Map<String, Kind> contractsInUse(List<Item> items) {
+    Map<String, Kind> contracts = new HashMap<>();
+    items.forEach(item -> contracts.put(item.job().contract().name(), item.job().kind()));
+    for (JobType type : types.all()) {
+      String name = type.contract().name();
+      if (scope == null && type.adapter().accounts() instanceof AccountsPerScope) {
+        throw DefaultStripeAccount.invalid(
+            "contract " + name + " has an account per scope; call inScope(..)");
+      } else if (types.usesAccount(type, requireNonNullElse(scope, ""))
+          && !operator.list(WorkFilter.all().contract(name), 1).isEmpty()) {
+        contracts.put(name, type.adapter().kind());
+      }
+    }
+    if (contracts.isEmpty()) {
+      throw DefaultStripeAccount.invalid(
+          "no job of these definitions uses the account " + types.account().name());
+    }
+    return contracts;
+  }
+
+  private void addUnlisted(Kind kind, SettlementResult.Job job, Set<SettlementLine> lines)
+      throws StripeException {
+    for (WorkView work : operator.list(WorkFilter.byId(job.workId()), 1)) {
+      for (String id : job.references()) {
+        try {
+          lines.addAll(ask(kind, id, work.providerKey()));
+        } catch (StripeException e) {
+          // An operation that Stripe does not have stays missing.
+          if (!"resource_missing".equals(e.getCode())) {
+            throw e;
+          }
+        }
+      }
+    }
+  }
+
+  /** Returns the lines for an operation's present status; none while it is pending. */
+  private List<SettlementLine> ask(Kind kind, String id, UUID providerKey) throws StripeException {
+    StripeClient stripe = types.account().transport().client();
+    RequestOptions options = types.account().options().setMaxNetworkRetries(2).build();
+    Operation operation =
+        kind == Kind.REFUND
+            ? Operation.of(stripe.v1().refunds().retrieve(id, options))
+            : Operation.of(stripe.v1().paymentIntents().retrieve(id, options));
+    return operation.outcomes(kind, Charges.of(stripe, id, options)).stream()
+        .filter(outcome -> !outcome.isUnknown())
+        .map(
+            outcome ->
+                outcome
+                    .rejectionCode()
+                    .map(code -> SettlementLine.rejected(id, code))
+                    .orElse(SettlementLine.applied(id)))
+        .map(line -> line.providerKey(providerKey))
+        .toList();
+  }
+}

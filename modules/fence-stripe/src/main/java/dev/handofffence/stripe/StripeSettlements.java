@@ -1,0 +1,89 @@
+package dev.handofffence.stripe;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.WorkDefinition;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.SettlementAdmin;
+import dev.handofffence.operator.SettlementResult;
+import dev.handofffence.operator.WorkOperator;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+
+/**
+ * Checks the jobs of one Stripe account against its itemized balance report. Rows that none of
+ * these jobs made are ignored. Immutable and thread-safe.
+ *
+ * <p>Create the report with https://docs.stripe.com/reports/api, and download its file:
+ *
+ * <pre>{@code
+ * ReportRunCreateParams.builder()
+ *     .setReportType("balance_change_from_activity.itemized.3")
+ *     .setParameters(ReportRunCreateParams.Parameters.builder()
+ *         .setIntervalStart(from.getEpochSecond())
+ *         .setIntervalEnd(to.getEpochSecond())
+ *         .addAllColumn(StripeSettlements.columns())
+ *         .build());
+ * }</pre>
+ *
+ * <p>Only the row of a card charge proves a success. Debits and refunds get their rows while they
+ * are still pending, and holds and cancellations get none
+ * (https://docs.stripe.com/reports/balance-transaction-types). Stripe is therefore asked about each
+ * other row of a job, and about each job that succeeded in the period and is not listed. Such a job
+ * is missing only if Stripe does not confirm it.
+ */
+public sealed interface StripeSettlements permits DefaultStripeSettlements {
+
+  /**
+   * Creates the check. Sends no request.
+   *
+   * @param operator records the findings; pass its {@link WorkOperator#dryRun} for a preview
+   * @param account the account whose reports are checked
+   * @param definitions the definitions of all Stripe jobs; those that do not use this account are
+   *     skipped
+   * @return the check, for all scopes
+   * @throws FenceException DUR100 if no definition has a Stripe adapter
+   */
+  static StripeSettlements of(
+      WorkOperator operator,
+      StripeAccount account,
+      List<? extends WorkDefinition<?, ?>> definitions) {
+    return new DefaultStripeSettlements(
+        requireNonNull(operator, "operator"),
+        JobTypes.of((DefaultStripeAccount) account, definitions),
+        null);
+  }
+
+  /** {@return the columns that a report must have, in any order; others are ignored} */
+  static List<String> columns() {
+    return ItemizedReport.COLUMNS;
+  }
+
+  /**
+   * Restricts the check to one scope. This is required with {@link StripeAdapters#perScope}.
+   *
+   * @param scope the scope
+   * @return a copy with this scope
+   */
+  StripeSettlements inScope(String scope);
+
+  /**
+   * Converts a report, and passes it to {@link SettlementAdmin#applyReport}. The lines of the jobs
+   * are held in memory. It is safe to repeat.
+   *
+   * @param report the CSV file, as Stripe has written it
+   * @param from the start of the report's interval, inclusive
+   * @param to the end of the report's interval, exclusive
+   * @param audit the reason and actor
+   * @return the findings
+   * @throws IOException if the file cannot be read, or Stripe cannot be asked; nothing has changed
+   * @throws FenceException DUR100 if the file is malformed, lacks a column or has only rows of
+   *     another period, if a required scope is missing, or if the account has no jobs; nothing has
+   *     changed. Otherwise as for {@link SettlementAdmin#applyReport}
+   */
+  SettlementResult applyReport(Path report, Instant from, Instant to, AuditInfo audit)
+      throws IOException;
+}

@@ -1,0 +1,244 @@
+package dev.handofffence.stripe;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.Effect;
+import dev.handofffence.Evidence;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkState;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.SettlementLine;
+import dev.handofffence.operator.SettlementResult;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Tests itemized reports. The columns are those of
+ * https://docs.stripe.com/reports/report-types/balance, and the rows follow
+ * https://docs.stripe.com/reports/balance-transaction-types.
+ */
+class StripeSettlementsTest extends StripeFixture {
+
+  private static final String CARD = "pm_card_visa";
+  private static final String DEBIT = "pm_usBankAccount_success";
+  private static final String BANK = "us_bank_account";
+  private static final AuditInfo AUDIT = AuditInfo.reason("daily report");
+  private static final List<String> METADATA =
+      List.of(
+          "payment_metadata[fence_provider_key]",
+          "payment_metadata[fence_contract]",
+          "payment_metadata[fence_scope]",
+          "payment_metadata[fence_capture_provider_key]",
+          "payment_metadata[fence_capture_contract]",
+          "payment_metadata[fence_capture_scope]",
+          "refund_metadata[fence_provider_key]",
+          "refund_metadata[fence_contract]",
+          "refund_metadata[fence_scope]");
+  private static final String HEADER =
+      "created_utc,description,reporting_category,source_id,payment_intent_id,payment_method_type,"
+          + String.join(",", METADATA);
+
+  private final List<String> rows = new ArrayList<>();
+  private Path file;
+  private WorkOperator operator;
+  private StripeSettlements settlements;
+
+  @BeforeEach
+  void createCheck(DataSource database, @TempDir Path directory) {
+    file = directory.resolve("report.csv");
+    operator = WorkOperator.of(database);
+    settlements = StripeSettlements.of(operator, account, definitions);
+  }
+
+  @Test
+  void healthyAccountWithOtherPayments_raisesNothing() throws IOException {
+    String paid = run(CHARGE, CARD);
+    row("charge", "ch_1", paid, "card");
+    row("refund", run(REFUND, paid), paid, "card");
+    row("refund", "re_byHand", paid, "card");
+    String captured = run(CAPTURE, run(HOLD, CARD));
+    row("charge", "ch_2", captured, "card");
+    row("partial_capture_reversal", "re_rest", captured, "card");
+    run(CANCEL, run(HOLD, CARD));
+    run(HOLD, CARD);
+    run(CHARGE, "pm_card_chargeDeclined");
+    String chargedBack = run(CHARGE, CARD);
+    stripe.dispute(chargedBack, "fraudulent");
+    row("dispute", "dp_1", chargedBack, "card");
+    row("fee", "", "", "");
+    IntStream.range(0, 1_000).forEach(i -> row("charge", "ch_x" + i, "pi_checkout" + i, "card"));
+
+    assertThat(check().agrees()).isTrue();
+    assertThat(operator.conflicts()).isEmpty();
+    assertThat(operator.settlements().foreignOperations()).isEmpty();
+    assertThat(lookups)
+        .doesNotContain("/v1/payment_intents/" + paid, "/v1/payment_intents/" + captured);
+    assertThat(HEADER).contains(StripeSettlements.columns());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void debit_hasItsRowBeforeItsOutcome(boolean succeeds) throws IOException {
+    pay(DEBIT);
+    row("charge", "py_1", "pi_1", BANK);
+    assertThat(check().agrees()).isTrue();
+    assertJob(CHARGE, WorkState.PENDING, Effect.UNKNOWN);
+
+    rows.clear();
+    if (succeeds) {
+      deliver(stripe.update("pi_1", "succeeded"));
+    } else {
+      stripe.decline("pi_1", "insufficient_funds");
+      row("charge_failure", "pyr_1", "pi_1", BANK);
+    }
+    assertThat(check().agrees()).isTrue();
+    assertThat(job(CHARGE).effect()).isEqualTo(succeeds ? Effect.YES : Effect.NO);
+  }
+
+  @Test
+  void refund_hasItsRowBeforeItFails() throws IOException {
+    refund(() -> stripe.nextStatus("pending"));
+    row("refund", "re_1", "pi_1", "card");
+    check();
+    assertJob(REFUND, WorkState.PENDING, Effect.UNKNOWN);
+
+    stripe.update("re_1", "failed");
+    rows.clear();
+    row("refund_failure", "re_1", "pi_1", "card");
+    assertThat(check().agrees()).isTrue();
+    assertJob(REFUND, WorkState.FAILED, Effect.NO);
+  }
+
+  @Test
+  void returnedDebit_isContradictedUntilItIsResolved() throws IOException {
+    pay(DEBIT);
+    deliver(stripe.update("pi_1", "succeeded"));
+    check();
+    stripe.dispute("pi_1", "insufficient_funds");
+    row("dispute", "dp_1", "pi_1", BANK);
+    assertThat(check().contradicted()).hasSize(1);
+
+    operator.resolve(WorkFilter.byKey(KEY), Evidence.rejected("returned"), AUDIT);
+    row("charge", "py_1", "pi_1", BANK);
+    assertThat(check().agrees()).isTrue();
+    assertThat(operator.conflicts()).isEmpty();
+  }
+
+  @Test
+  void secondCharge_lostJob_andUnknownPayment_areFound() throws IOException {
+    pay(CARD);
+    row("charge", "ch_1", "pi_1", "card");
+    rows.add(rows.get(0).replace("pi_1", "pi_second"));
+    rows.add(
+        rows.get(0)
+            .replace("pi_1", "pi_lost")
+            .replace(job(CHARGE).providerKey().toString(), UUID.randomUUID().toString()));
+    String unknown = run(CHARGE, CARD);
+    stripe.reset();
+
+    SettlementResult result = check();
+    assertThat(result.duplicates().get(0).references()).containsExactly("pi_1", "pi_second");
+    assertThat(result.withoutJob())
+        .extracting(SettlementLine::reference)
+        .containsExactly("pi_lost");
+    assertThat(result.missing().get(0).references()).containsExactly(unknown);
+  }
+
+  @Test
+  void badReport_changesNothing() throws IOException {
+    stripe.dropNextResponse();
+    pay(CARD);
+    row("charge", "ch_1", "pi_1", "card");
+    String good = HEADER + "\n" + rows.get(0);
+    Map.of(
+            "",
+            "lacks the columns",
+            good.replace("fence_capture_scope", "other"),
+            "fence_capture_scope",
+            good + "\n2020",
+            "not valid CSV",
+            good.replace("pi_1", ""),
+            "payment_intent_id in line 2",
+            good.replace("2020-02-27", "27.02.20"),
+            "created_utc in line 2",
+            good.replace("2020-02-27", "1960-02-27"),
+            "own interval")
+        .forEach(
+            (text, message) -> assertThatThrownBy(() -> check(text)).hasMessageContaining(message));
+    assertThatThrownBy(
+            () -> check(good + "\n" + rows.get(0).replace("card", BANK).replace("pi_1", "pi_9")))
+        .isInstanceOf(IOException.class);
+    assertThat(job(CHARGE).effect()).isEqualTo(Effect.UNKNOWN);
+
+    assertThat(check(good).resolved()).isOne();
+  }
+
+  @Test
+  void accountPerScope_needsItsScope() throws IOException {
+    pay(CARD);
+    row("charge", "ch_1", "pi_1", "card");
+    rows.add(rows.get(0).replace("default", "other").replace("pi_1", "pi_other"));
+    settlements =
+        StripeSettlements.of(
+            operator, account, List.of(charges(CHARGE, StripeAdapters.perScope(scope -> account))));
+    assertThatThrownBy(this::check).hasMessageContaining("inScope");
+
+    settlements = settlements.inScope("default");
+    assertThat(check().agrees()).isTrue();
+  }
+
+  private String run(WorkContract<String, String> contract, String payload) {
+    return worker
+        .run(contract.request(UUID.randomUUID().toString(), payload))
+        .reference()
+        .orElseThrow();
+  }
+
+  private void row(String category, String source, String payment, String method) {
+    Stream<String> metadata =
+        METADATA.stream()
+            .map(column -> column.split("_", 2))
+            .map(parts -> parameter(parts[0].equals("refund") ? source : payment, parts[1]));
+    rows.add(
+        Stream.concat(
+                Stream.of("2020-02-27 02:29:43", "Tea, green", category, source, payment, method),
+                metadata)
+            .map(field -> field.isEmpty() ? "" : '"' + field + '"')
+            .collect(Collectors.joining(",")));
+  }
+
+  private String parameter(String id, String name) {
+    return Stream.concat(stripe.payments().stream(), stripe.refunds().stream())
+        .filter(each -> each.id().equals(id))
+        .findAny()
+        .map(each -> each.params().getOrDefault(name, ""))
+        .orElse("");
+  }
+
+  private SettlementResult check() throws IOException {
+    return check(HEADER + "\n" + String.join("\n", rows));
+  }
+
+  private SettlementResult check(String text) throws IOException {
+    return settlements.applyReport(
+        Files.writeString(file, text), Instant.EPOCH, Instant.parse("9999-01-01T00:00:00Z"), AUDIT);
+  }
+}
