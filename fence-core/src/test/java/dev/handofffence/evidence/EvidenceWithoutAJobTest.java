@@ -121,8 +121,8 @@ class EvidenceWithoutAJobTest {
     assertThat(shop.foreignOperations())
         .extracting(each -> each.reference().orElseThrow(), ForeignOperation::rejectionCode)
         .containsExactly(
-            tuple(paid.reference, Optional.empty()),
-            tuple(reversed.reference, Optional.of("card_declined")));
+            tuple(reversed.reference, Optional.of("card_declined")),
+            tuple(paid.reference, Optional.empty()));
   }
 
   @ParameterizedTest
