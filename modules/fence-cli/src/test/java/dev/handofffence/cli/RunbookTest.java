@@ -4,10 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
+import dev.handofffence.worker.Worker;
 import java.sql.Connection;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.List;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
@@ -35,6 +39,9 @@ class RunbookTest {
       statement.execute(
           "SELECT pg_advisory_lock_shared(durable.scope_key('worker 0b0e7a52-6f3c-4d0e-9a57-1c2d3e4f5a6b'))");
       for (String[] command : DocumentedCommandsTest.commandsOf("recovery.md")) {
+        if (List.of(command).containsAll(List.of("release", "--dry-run"))) {
+          suspendANewPayout();
+        }
         Shell.Result result = Shell.run(shell.environment(), prompt -> "y", command);
 
         // The doctor reports the rotation.
@@ -47,6 +54,19 @@ class RunbookTest {
     assertThat(ORDERS)
         .map(order -> queue().find(CHARGE, order).orElseThrow().state())
         .containsExactly(WorkState.SUCCEEDED, WorkState.READY, WorkState.CANCELED);
+  }
+
+  private void suspendANewPayout() {
+    var payout =
+        WorkContract.of(
+            "send-payout", String.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
+    queue().enqueueAndCommit(payout.request("payout-1", "10 EUR"));
+    Worker.builder(queue())
+        .register(
+            WorkDefinition.of(payout)
+                .authorize((tx, work) -> true)
+                .send(work -> WorkExit.succeeded("paid")))
+        .runOnce(1, Duration.ofMinutes(5));
   }
 
   private WorkQueue queue() {
