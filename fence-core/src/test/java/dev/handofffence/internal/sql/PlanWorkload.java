@@ -34,6 +34,7 @@ import dev.handofffence.operator.SettlementAdmin;
 import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkRevision;
 import dev.handofffence.operator.WorkStatistics;
 import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkView;
@@ -326,7 +327,14 @@ final class PlanWorkload {
     String reversed = send(work -> WorkExit.succeeded("paid", reference));
     runDue();
     queue.reportOutcome(CHARGE, reference, Evidence.rejected("returned"));
-    operator.dryRun().resolve(byKey(reversed), Evidence.notApplied(), AUDIT);
+    WorkRevision job =
+        operator
+            .dryRun()
+            .resolve(byKey(reversed), Evidence.notApplied(), AUDIT)
+            .preview()
+            .jobs()
+            .get(0);
+    operator.dryRun().resolve(WorkFilter.exactly(List.of(job, job)), Evidence.notApplied(), AUDIT);
     operator.conflicts(operator.conflicts().get(0).work());
     operator.resolve(byKey(reversed), Evidence.applied("paid"), AUDIT);
     operator.conflicts().stream()

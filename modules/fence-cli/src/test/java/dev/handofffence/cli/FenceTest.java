@@ -239,7 +239,8 @@ class FenceTest {
             });
 
     assertThat(SHELL.fence("work", "show", "order-4711").out())
-        .containsPattern("fence work resolve [-0-9a-f]{36} --applied --result RESULT --reason");
+        .containsPattern(
+            "fence work resolve [-0-9a-f]{36} --applied --reference REFERENCE --result RESULT --reason");
 
     Shell.Result resolved =
         SHELL.fence(

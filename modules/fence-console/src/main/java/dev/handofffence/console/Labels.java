@@ -48,6 +48,7 @@ final class Labels {
               + " job, select its row or search for scheduled jobs.";
       case CANCELLATION_REQUESTED ->
           "Record the outcome, or select the checkbox that retries a canceled job.";
+      case WORK_BLOCKED -> "Open the job to see which earlier job it waits for.";
       default -> problem.fix();
     };
   }

@@ -163,7 +163,10 @@ final class ProvidersPage implements Submission {
     }
     List<WorkCount> retrying =
         counts.stream()
-            .filter(count -> count.status() == WorkStatus.RETRYING && count.code().isPresent())
+            .filter(
+                count ->
+                    (count.status() == WorkStatus.RETRYING || count.status() == WorkStatus.CHECKING)
+                        && count.code().isPresent())
             .filter(count -> provider.contracts().contains(count.contract()))
             .toList();
     long jobs = retrying.stream().mapToLong(WorkCount::count).sum();

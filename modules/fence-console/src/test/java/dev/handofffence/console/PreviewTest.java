@@ -102,7 +102,7 @@ class PreviewTest {
     assertThat(console.post("anna", pages.get(1), form(pages.get(1), "retry")).statusCode())
         .isEqualTo(409);
     assertThat(console.post("anna", "/work", form("/work?state=blocked", "retry")).body())
-        .contains("are not sent")
+        .contains("0 jobs would change", "DUR139")
         .doesNotContain("may have their effect");
   }
 

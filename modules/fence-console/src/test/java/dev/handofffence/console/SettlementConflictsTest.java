@@ -2,6 +2,8 @@ package dev.handofffence.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.microsoft.playwright.Browser;
+import com.microsoft.playwright.Page;
 import dev.handofffence.Evidence;
 import dev.handofffence.WorkExit;
 import dev.handofffence.operator.AuditInfo;
@@ -10,17 +12,49 @@ import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.testing.PostgresServer;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the findings of a settlement report appear as conflicts. */
 class SettlementConflictsTest {
 
   @AutoClose private final ConsoleFixture fixture = new ConsoleFixture();
+
+  @Test
+  @Tag("slow")
+  void acknowledgeButton_doesNotOverlapTheTimestamp() {
+    fixture.failedJob("order-1");
+    WorkOperator.of(fixture.dataSource("operator"))
+        .settlements()
+        .applyReport(
+            Settlement.of("charge-card", Instant.EPOCH, Instant.ofEpochSecond(1)),
+            Stream.of(SettlementLine.applied("ch_4")),
+            AuditInfo.reason("daily report"));
+    try (Chromium chromium = Chromium.start()) {
+      Page page =
+          chromium
+              .open(new Browser.NewContextOptions().setExtraHTTPHeaders(Map.of("X-User", "anna")))
+              .newPage();
+      page.navigate(fixture.url("/attention"));
+      assertThat(page.content()).contains("ch_4");
+      for (int width : new int[] {1280, 1030}) {
+        page.setViewportSize(width, 800);
+        assertThat(
+                (List<?>)
+                    page.locator("td")
+                        .evaluateAll(
+                            "cells => cells.filter(td => td.scrollWidth > td.clientWidth).map(td => td.innerText)"))
+            .as("overflowing cells at %d pixels", width)
+            .isEmpty();
+      }
+    }
+  }
 
   @Test
   void findings_areShownAndAcknowledged() {

@@ -95,9 +95,9 @@ public final class BulkCommand {
           if (stored.isEmpty()) {
             return CommandResult.of(0, Map.of());
           }
-          CommandBatch.Check check =
-              NotAppliedCheck.of(context, spec, command.bindJobs(scope, revisions.keySet()));
-          CommandBatch batch = new CommandBatch(stored.get(), command, scope, revisions, check);
+
+          CommandBatch batch =
+              new CommandBatch(stored.get(), command, scope, revisions, NotAppliedCheck.of(spec));
           return context.dryRun() ? dryRun(batch) : batch.execute(context.dataSource());
         });
   }

@@ -1,7 +1,10 @@
 package dev.handofffence.internal.operations.command;
 
+import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.OPERATOR_COMMAND;
 import static dev.handofffence.generated.Tables.PERMIT;
+import static dev.handofffence.generated.Tables.UNFINISHED_WORK;
+import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_STATE;
 import static dev.handofffence.internal.command.CommandSql.FINGERPRINT;
 import static dev.handofffence.internal.command.CommandSql.REQUIRE_DURABLE_COMMIT;
@@ -18,13 +21,16 @@ import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.selectOne;
 
+import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.internal.reconcile.SendersSql;
+import dev.handofffence.internal.sql.Conditions;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.ServerSql;
 import java.util.UUID;
+import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.Table;
@@ -51,10 +57,10 @@ final class BulkCommandSql {
           .as("label");
 
   /** Reads the ID and {@link #LABEL} of each target. */
-  static final Statement LABELS = ofTargets(LABEL);
+  static final Statement LABELS = labels();
 
-  /** Reads the status of each target, and whether it needs attention. */
-  static final Statement STATUSES = ofTargets(WORK_STATE.STATUS, WORK_STATE.NEEDS_ATTENTION);
+  /** Finds the targets that are unfinished and need no attention. */
+  static final Statement RECOVERING = recovering();
 
   /** Reads the workers that may have run an attempt of each suspended target. */
   static final Statement SENDERS = senders();
@@ -64,32 +70,46 @@ final class BulkCommandSql {
 
   private BulkCommandSql() {}
 
-  private static Statement ofTargets(Field<?>... columns) {
-    Table<?> job = target(columns);
+  private static Statement labels() {
+    Table<?> job =
+        select(WORK_STATE.WORK_ID, LABEL)
+            .from(WORK_STATE)
+            .where(isTarget(WORK_STATE))
+            .limit(inline(1))
+            .asTable("job");
     return Statement.ofRows(select(job.fields()).from(TARGETS.table(), lateral(job)));
   }
 
-  private static Table<?> target(Field<?>... columns) {
-    return select(WORK_STATE.WORK_ID)
-        .select(columns)
-        .from(WORK_STATE)
-        .where(ScopedSql.isJob(WORK_STATE, SCOPE_KEY, WORK_IDS.field()))
-        .limit(inline(1))
-        .asTable("job");
+  private static Condition isTarget(Table<?> table) {
+    return ScopedSql.isJob(table, SCOPE_KEY, WORK_IDS.field());
+  }
+
+  private static Statement recovering() {
+    Table<?> job =
+        select(UNFINISHED_WORK.WORK_ID)
+            .from(UNFINISHED_WORK)
+            .where(isTarget(UNFINISHED_WORK))
+            .andNot(UNFINISHED_WORK.NEEDS_ATTENTION)
+            .limit(inline(1))
+            .asTable("job");
+    return Statement.ofRows(select(job.fields()).from(TARGETS.table(), lateral(job)));
   }
 
   private static Statement senders() {
-    Table<?> job = target(WORK_STATE.STATE, WORK_STATE.PROVIDER_KEY);
-    Field<UUID> id = column(job, WORK_STATE.WORK_ID);
+    Field<UUID> key =
+        select(WORK.PROVIDER_KEY).from(WORK).where(isTarget(WORK)).asField("provider_key");
+    Table<?> job =
+        select(DISPATCH.WORK_ID, key)
+            .from(DISPATCH)
+            .where(isTarget(DISPATCH))
+            .and(Conditions.isTrue(DISPATCH.STATE.eq(inline(DispatchState.suspended))))
+            .limit(inline(1))
+            .asTable("job");
+    Field<UUID> id = column(job, DISPATCH.WORK_ID);
     Table<?> sender =
-        SendersSql.ofJob(
-                ScopedSql.isJob(PERMIT, SCOPE_KEY, id), column(job, WORK_STATE.PROVIDER_KEY))
-            .asTable("found");
+        SendersSql.ofJob(ScopedSql.isJob(PERMIT, SCOPE_KEY, id), column(job, key)).asTable("found");
     return Statement.ofRows(
-        select(id)
-            .select(sender.fields())
-            .from(TARGETS.table(), lateral(job), lateral(sender))
-            .where(column(job, WORK_STATE.STATE).eq(inline("suspended"))));
+        select(id).select(sender.fields()).from(TARGETS.table(), lateral(job), lateral(sender)));
   }
 
   /**
