@@ -46,6 +46,27 @@ from
     fetch next 1 rows only
   ) as job;
 
+-- BulkCommandSql.RECOVERING
+select job.work_id
+from
+  unnest(cast(
+    :target_command_id
+    as varchar[]
+  ), cast(
+    :target_work_id
+    as uuid[]
+  )) with ordinality as target (command_id, work_id, ordinality),
+  lateral (
+    select durable.unfinished_work.work_id
+    from durable.unfinished_work
+    where (
+      durable.unfinished_work.scope_key = :scope_key
+      and durable.unfinished_work.work_id = target.work_id
+      and not (durable.unfinished_work.needs_attention)
+    )
+    fetch next 1 rows only
+  ) as job;
+
 -- BulkCommandSql.SENDERS
 select
   job.work_id,
@@ -62,11 +83,21 @@ from
     as uuid[]
   )) with ordinality as target (command_id, work_id, ordinality),
   lateral (
-    select durable.work_state.work_id, durable.work_state.state, durable.work_state.provider_key
-    from durable.work_state
+    select
+      durable.dispatch.work_id,
+      (
+        select durable.work.provider_key
+        from durable.work
+        where (
+          durable.work.scope_key = :scope_key
+          and durable.work.work_id = target.work_id
+        )
+      ) as provider_key
+    from durable.dispatch
     where (
-      durable.work_state.scope_key = :scope_key
-      and durable.work_state.work_id = target.work_id
+      durable.dispatch.scope_key = :scope_key
+      and durable.dispatch.work_id = target.work_id
+      and ((durable.dispatch.state = cast('suspended' as durable.dispatch_state)) is true)
     )
     fetch next 1 rows only
   ) as job,
@@ -109,25 +140,4 @@ from
       left outer join durable.worker as sender
         on sender.worker_id = senders.sender_id
     order by senders.sender_id
-  ) as found
-where job.state = 'suspended';
-
--- BulkCommandSql.STATUSES
-select job.work_id, job.status, job.needs_attention
-from
-  unnest(cast(
-    :target_command_id
-    as varchar[]
-  ), cast(
-    :target_work_id
-    as uuid[]
-  )) with ordinality as target (command_id, work_id, ordinality),
-  lateral (
-    select durable.work_state.work_id, durable.work_state.status, durable.work_state.needs_attention
-    from durable.work_state
-    where (
-      durable.work_state.scope_key = :scope_key
-      and durable.work_state.work_id = target.work_id
-    )
-    fetch next 1 rows only
-  ) as job;
+  ) as found;
