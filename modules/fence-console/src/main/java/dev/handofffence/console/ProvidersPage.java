@@ -161,7 +161,7 @@ final class ProvidersPage implements Submission {
     if (provider.waiting().isPresent() || provider.target().scope().isPresent()) {
       return Optional.empty();
     }
-    List<WorkCount> retrying =
+    List<WorkCount> recovering =
         counts.stream()
             .filter(
                 count ->
@@ -169,14 +169,14 @@ final class ProvidersPage implements Submission {
                         && count.code().isPresent())
             .filter(count -> provider.contracts().contains(count.contract()))
             .toList();
-    long jobs = retrying.stream().mapToLong(WorkCount::count).sum();
-    return retrying.stream()
+    long jobs = recovering.stream().mapToLong(WorkCount::count).sum();
+    return recovering.stream()
         .map(WorkCount::failingFor)
         .max(Comparator.naturalOrder())
         .map(
             time ->
                 Html.of(
-                    "{} {} retrying for up to {}",
+                    "{} {} recovering for up to {}",
                     Labels.badge("retrying", "failing"),
                     Labels.count(jobs, "job", "jobs"),
                     Labels.duration(time)));
