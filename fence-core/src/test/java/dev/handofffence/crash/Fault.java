@@ -250,7 +250,7 @@ enum Fault {
       fixture.enqueue(RECONCILE_BEFORE_RETRY);
       BlockedWorker late = fixture.blockWorkerAt(Breakpoint.SENT);
       fixture.loseLeases();
-      fixture.resolveAsNotApplied(RECONCILE_BEFORE_RETRY);
+      fixture.store.whileSendersSeemGone(() -> fixture.resolveAsNotApplied(RECONCILE_BEFORE_RETRY));
       fixture.observations.wronglyResolved(fixture.work(RECONCILE_BEFORE_RETRY));
       BlockedWorker next = fixture.blockWorkerAt(Breakpoint.STARTED);
       late.resume();

@@ -20,9 +20,11 @@ final class ConflictSection implements Submission {
   }
 
   List<Html> render(WorkDetails details) {
-    if (!details.work().isPurged() && details.history().stream().noneMatch(entry -> entry.event().equals("conflict"))) { return List.of(); // saves a query on most pages
-}
-return context.operator().conflicts(details.work()).stream().map(this::render).toList();
+    if (!details.work().isPurged()
+        && details.history().stream().noneMatch(entry -> entry.event().equals("conflict"))) {
+      return List.of(); // saves a query on most pages
+    }
+    return context.operator().conflicts(details.work()).stream().map(this::render).toList();
   }
 
   private Html render(WorkConflict conflict) {

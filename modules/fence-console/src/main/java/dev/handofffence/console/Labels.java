@@ -229,7 +229,7 @@ final class Labels {
       case "reschedule" -> "Rescheduled";
       case "cancel" -> "Cancellation requested";
       case "resolve" -> "Resolved by an operator";
-      case "reconcile" -> "Resolved by a reconciler";
+      case "reconcile" -> "Looked up at the provider";
       case "disable_scope" -> "The scope was disabled";
       case "late_outcome" -> "Late outcome from a worker";
       case "outcome" -> "Outcome reported";

@@ -207,8 +207,7 @@ final class WorkPage implements Submission {
         continue;
       }
       // The findings are refused for the same reasons, unless an operation or a sender is awaited.
-      // Only
-      // the description of NOT_APPLIED depends on the consequence.
+      // Only the description of NOT_APPLIED depends on the consequence.
       boolean isVerdict = action == Action.APPLIED || action == Action.REJECTED;
       CommandResult dryRun =
           dryRuns.computeIfAbsent(
@@ -237,13 +236,14 @@ final class WorkPage implements Submission {
               ? form(work, choices)
               : Html.of("<ul class=\"choices\">{}</ul><p>You have read-only access.</p>", choices));
     }
-    if (work.status() == WorkStatus.CHECKING
-        && !work.needsAttention()
-        && submitted("action").isEmpty()) {
+    boolean isLookedUp =
+        work.status() == WorkStatus.CHECKING
+            || (work.isAmbiguous() && work.lastLookup().isPresent());
+    if (isLookedUp && !work.needsAttention() && submitted("action").isEmpty()) {
       return Layout.section(
           "Actions",
           Html.of(
-              "<p>The job is recovering by itself.</p><details><summary>Intervene anyway</summary>{}</details>",
+              "<p>The job continues by itself.</p><details><summary>Intervene anyway</summary>{}</details>",
               parts));
     }
     return parts.isEmpty() ? Html.EMPTY : Layout.section("Actions", parts);

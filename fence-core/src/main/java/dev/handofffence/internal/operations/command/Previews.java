@@ -30,6 +30,9 @@ public final class Previews {
       Command command,
       String scope,
       Map<WorkRevision, Consequence> found) {
+    if (found.isEmpty()) {
+      return;
+    }
     Binds binds =
         command.bindJobs(scope, found.keySet().stream().map(WorkRevision::workId).toList());
     Map<UUID, String> labels = new HashMap<>();
