@@ -19,8 +19,8 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * The shipped alert rules that fire if a store stays as it is for an hour. The gauges are those of
- * {@link WorkMetrics}, and {@code promtool}, which must be on the {@code PATH}, evaluates the
+ * The shipped alert rules that fire if a store stays as it is for five hours. The gauges are those
+ * of {@link WorkMetrics}, and {@code promtool}, which must be on the {@code PATH}, evaluates the
  * rules.
  */
 record Alerts(List<Alert> firing) {
@@ -39,7 +39,7 @@ record Alerts(List<Alert> firing) {
         - interval: 5m
           input_series: [%s]
           promql_expr_test:
-            - {expr: 'ALERTS{alertstate="firing"}', eval_time: 1h, exp_samples: []}
+            - {expr: 'ALERTS{alertstate="firing"}', eval_time: 5h, exp_samples: []}
       """;
 
   private static final Pattern SAMPLE = Pattern.compile("\\{[^{}]*alertname=[^{}]*}");
@@ -93,7 +93,7 @@ record Alerts(List<Alert> firing) {
             .replace("+Inf", "1e18")
             .lines()
             .filter(line -> line.startsWith("fence_"))
-            .map(line -> line.replaceFirst("(.*) (.*)", "{series: '$1', values: '$2+0x12'}"))
+            .map(line -> line.replaceFirst("(.*) (.*)", "{series: '$1', values: '$2+0x60'}"))
             .collect(joining(", "));
     Path rules = Files.createTempFile("rules", ".yml");
     Path test = Files.createTempFile("test", ".yml");

@@ -1,11 +1,13 @@
 package dev.handofffence.test.soak;
 
+import dev.handofffence.ProviderSafety;
 import dev.handofffence.test.soak.Operation.Request;
 import dev.handofffence.test.soak.Operation.Status;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 
 /** The providers' API. It loses requests and responses, but never says anything untrue. */
@@ -47,6 +49,9 @@ record Bank(Shop shop) {
    * @throws SocketTimeoutException if the request or its response was lost
    */
   Operation charge(Order order, Request request) throws IOException {
+    if (isBacklogged(order, request)) {
+      throw backlog(order, request);
+    }
     Fate fate = shop.hasFaults ? Shop.pick(FATES, order.random) : Fate.ANSWERED;
     shop.journal.log(order, "request to " + request.endpoint() + ": " + fate);
     shop.journal.count("requests");
@@ -67,6 +72,24 @@ record Bank(Shop shop) {
       throw new SocketTimeoutException();
     }
     return operation;
+  }
+
+  /** The other faults rarely combine to a second charge, which the oracle needs to see. */
+  private boolean isBacklogged(Order order, Request request) {
+    return shop.hasFaults
+        && request.endpoint().safety() == ProviderSafety.RECONCILE_BEFORE_RETRY
+        && order.attempts.get() == 1
+        && order.random.nextInt(6) == 0;
+  }
+
+  /** Pays without a response or a webhook, and hides the payment for longer than declared. */
+  private SocketTimeoutException backlog(Order order, Request request) {
+    Operation operation =
+        order.records.create(request, shop.now(), Collections.max(SEARCH_LAGS), Status.PAID);
+    shop.journal.log(order, "request to " + request.endpoint() + ": backlogged as " + operation);
+    shop.journal.count("requests");
+    shop.resends.noteUnanswered(order);
+    return new SocketTimeoutException();
   }
 
   private Operation create(Order order, Request request, Fate fate) {
