@@ -170,7 +170,7 @@ SELECT d.scope_key, d.work_id, d.contract_key,
                            ORDER BY p.lease_generation LIMIT 25) p)
            ELSE false END AS needs_attention,
        CASE WHEN d.reconcile_at IS NOT NULL THEN k.next_lookup_at END AS next_lookup_at,
-       d.looked_up_at, d.lookup_result,
+       d.looked_up_at, d.lookup_result, d.awaited_worker,
        d.state = 'suspended' AS is_suspended, -- the predicate of dispatch_suspended_idx
        d.reason::text AS reason,
        CASE WHEN d.effect = 'no' AND (d.state = 'leased' OR l.awaits_review) THEN 'unknown'
@@ -228,7 +228,7 @@ SELECT w.scope_key, w.work_id, w.contract_key, w.contract_name, w.idempotency_ke
        coalesce(d.state, w.final_state::text, applied.state) AS state,
        coalesce(d.status, w.final_state::text, applied.state) AS status,
        coalesce(d.needs_attention, w.needs_attention) AS needs_attention,
-       d.reason, d.next_lookup_at, d.looked_up_at, d.lookup_result,
+       d.reason, d.next_lookup_at, d.looked_up_at, d.lookup_result, d.awaited_worker,
        coalesce(waiting.effect, d.effect, w.effect,
                 CASE WHEN w.final_state = 'succeeded' OR applied.state IS NOT NULL THEN 'yes' END) AS effect,
        CASE WHEN w.effect IS NULL THEN coalesce(d.reference, applied.reference, w.reference)

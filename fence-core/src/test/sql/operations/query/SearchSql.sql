@@ -241,20 +241,13 @@ from (
       end as blocked_by,
       durable.work_state.reason,
       case
-        when durable.work_state.state = 'suspended' then (
-          select coalesce(
-            (
-              select durable.worker.display_name
-              from durable.worker
-              where durable.worker.worker_id = durable.dispatch.awaited_worker
-            ),
-            cast(durable.dispatch.awaited_worker as text)
-          )
-          from durable.dispatch
-          where (
-            durable.dispatch.scope_key = durable.work_state.scope_key
-            and durable.dispatch.work_id = durable.work_state.work_id
-          )
+        when durable.work_state.state = 'suspended' then coalesce(
+          (
+            select durable.worker.display_name
+            from durable.worker
+            where durable.worker.worker_id = durable.work_state.awaited_worker
+          ),
+          cast(durable.work_state.awaited_worker as text)
         )
       end as awaited_worker,
       durable.work_state.effect,
@@ -645,20 +638,13 @@ from (
       end as blocked_by,
       durable.work_state.reason,
       case
-        when durable.work_state.state = 'suspended' then (
-          select coalesce(
-            (
-              select durable.worker.display_name
-              from durable.worker
-              where durable.worker.worker_id = durable.dispatch.awaited_worker
-            ),
-            cast(durable.dispatch.awaited_worker as text)
-          )
-          from durable.dispatch
-          where (
-            durable.dispatch.scope_key = durable.work_state.scope_key
-            and durable.dispatch.work_id = durable.work_state.work_id
-          )
+        when durable.work_state.state = 'suspended' then coalesce(
+          (
+            select durable.worker.display_name
+            from durable.worker
+            where durable.worker.worker_id = durable.work_state.awaited_worker
+          ),
+          cast(durable.work_state.awaited_worker as text)
         )
       end as awaited_worker,
       durable.work_state.effect,
@@ -1036,20 +1022,13 @@ from (
       end as blocked_by,
       durable.work_state.reason,
       case
-        when durable.work_state.state = 'suspended' then (
-          select coalesce(
-            (
-              select durable.worker.display_name
-              from durable.worker
-              where durable.worker.worker_id = durable.dispatch.awaited_worker
-            ),
-            cast(durable.dispatch.awaited_worker as text)
-          )
-          from durable.dispatch
-          where (
-            durable.dispatch.scope_key = durable.work_state.scope_key
-            and durable.dispatch.work_id = durable.work_state.work_id
-          )
+        when durable.work_state.state = 'suspended' then coalesce(
+          (
+            select durable.worker.display_name
+            from durable.worker
+            where durable.worker.worker_id = durable.work_state.awaited_worker
+          ),
+          cast(durable.work_state.awaited_worker as text)
         )
       end as awaited_worker,
       durable.work_state.effect,
@@ -1427,20 +1406,13 @@ from (
       end as blocked_by,
       durable.work_state.reason,
       case
-        when durable.work_state.state = 'suspended' then (
-          select coalesce(
-            (
-              select durable.worker.display_name
-              from durable.worker
-              where durable.worker.worker_id = durable.dispatch.awaited_worker
-            ),
-            cast(durable.dispatch.awaited_worker as text)
-          )
-          from durable.dispatch
-          where (
-            durable.dispatch.scope_key = durable.work_state.scope_key
-            and durable.dispatch.work_id = durable.work_state.work_id
-          )
+        when durable.work_state.state = 'suspended' then coalesce(
+          (
+            select durable.worker.display_name
+            from durable.worker
+            where durable.worker.worker_id = durable.work_state.awaited_worker
+          ),
+          cast(durable.work_state.awaited_worker as text)
         )
       end as awaited_worker,
       durable.work_state.effect,
@@ -1834,20 +1806,13 @@ from (
       end as blocked_by,
       durable.work_state.reason,
       case
-        when durable.work_state.state = 'suspended' then (
-          select coalesce(
-            (
-              select durable.worker.display_name
-              from durable.worker
-              where durable.worker.worker_id = durable.dispatch.awaited_worker
-            ),
-            cast(durable.dispatch.awaited_worker as text)
-          )
-          from durable.dispatch
-          where (
-            durable.dispatch.scope_key = durable.work_state.scope_key
-            and durable.dispatch.work_id = durable.work_state.work_id
-          )
+        when durable.work_state.state = 'suspended' then coalesce(
+          (
+            select durable.worker.display_name
+            from durable.worker
+            where durable.worker.worker_id = durable.work_state.awaited_worker
+          ),
+          cast(durable.work_state.awaited_worker as text)
         )
       end as awaited_worker,
       durable.work_state.effect,
@@ -2226,20 +2191,13 @@ from (
       end as blocked_by,
       durable.work_state.reason,
       case
-        when durable.work_state.state = 'suspended' then (
-          select coalesce(
-            (
-              select durable.worker.display_name
-              from durable.worker
-              where durable.worker.worker_id = durable.dispatch.awaited_worker
-            ),
-            cast(durable.dispatch.awaited_worker as text)
-          )
-          from durable.dispatch
-          where (
-            durable.dispatch.scope_key = durable.work_state.scope_key
-            and durable.dispatch.work_id = durable.work_state.work_id
-          )
+        when durable.work_state.state = 'suspended' then coalesce(
+          (
+            select durable.worker.display_name
+            from durable.worker
+            where durable.worker.worker_id = durable.work_state.awaited_worker
+          ),
+          cast(durable.work_state.awaited_worker as text)
         )
       end as awaited_worker,
       durable.work_state.effect,
@@ -2617,20 +2575,13 @@ from (
       end as blocked_by,
       durable.work_state.reason,
       case
-        when durable.work_state.state = 'suspended' then (
-          select coalesce(
-            (
-              select durable.worker.display_name
-              from durable.worker
-              where durable.worker.worker_id = durable.dispatch.awaited_worker
-            ),
-            cast(durable.dispatch.awaited_worker as text)
-          )
-          from durable.dispatch
-          where (
-            durable.dispatch.scope_key = durable.work_state.scope_key
-            and durable.dispatch.work_id = durable.work_state.work_id
-          )
+        when durable.work_state.state = 'suspended' then coalesce(
+          (
+            select durable.worker.display_name
+            from durable.worker
+            where durable.worker.worker_id = durable.work_state.awaited_worker
+          ),
+          cast(durable.work_state.awaited_worker as text)
         )
       end as awaited_worker,
       durable.work_state.effect,
@@ -3005,20 +2956,13 @@ from (
       end as blocked_by,
       durable.work_state.reason,
       case
-        when durable.work_state.state = 'suspended' then (
-          select coalesce(
-            (
-              select durable.worker.display_name
-              from durable.worker
-              where durable.worker.worker_id = durable.dispatch.awaited_worker
-            ),
-            cast(durable.dispatch.awaited_worker as text)
-          )
-          from durable.dispatch
-          where (
-            durable.dispatch.scope_key = durable.work_state.scope_key
-            and durable.dispatch.work_id = durable.work_state.work_id
-          )
+        when durable.work_state.state = 'suspended' then coalesce(
+          (
+            select durable.worker.display_name
+            from durable.worker
+            where durable.worker.worker_id = durable.work_state.awaited_worker
+          ),
+          cast(durable.work_state.awaited_worker as text)
         )
       end as awaited_worker,
       durable.work_state.effect,
@@ -3387,20 +3331,13 @@ from (
       end as blocked_by,
       durable.work_state.reason,
       case
-        when durable.work_state.state = 'suspended' then (
-          select coalesce(
-            (
-              select durable.worker.display_name
-              from durable.worker
-              where durable.worker.worker_id = durable.dispatch.awaited_worker
-            ),
-            cast(durable.dispatch.awaited_worker as text)
-          )
-          from durable.dispatch
-          where (
-            durable.dispatch.scope_key = durable.work_state.scope_key
-            and durable.dispatch.work_id = durable.work_state.work_id
-          )
+        when durable.work_state.state = 'suspended' then coalesce(
+          (
+            select durable.worker.display_name
+            from durable.worker
+            where durable.worker.worker_id = durable.work_state.awaited_worker
+          ),
+          cast(durable.work_state.awaited_worker as text)
         )
       end as awaited_worker,
       durable.work_state.effect,
@@ -3797,20 +3734,13 @@ from (
       end as blocked_by,
       durable.work_state.reason,
       case
-        when durable.work_state.state = 'suspended' then (
-          select coalesce(
-            (
-              select durable.worker.display_name
-              from durable.worker
-              where durable.worker.worker_id = durable.dispatch.awaited_worker
-            ),
-            cast(durable.dispatch.awaited_worker as text)
-          )
-          from durable.dispatch
-          where (
-            durable.dispatch.scope_key = durable.work_state.scope_key
-            and durable.dispatch.work_id = durable.work_state.work_id
-          )
+        when durable.work_state.state = 'suspended' then coalesce(
+          (
+            select durable.worker.display_name
+            from durable.worker
+            where durable.worker.worker_id = durable.work_state.awaited_worker
+          ),
+          cast(durable.work_state.awaited_worker as text)
         )
       end as awaited_worker,
       durable.work_state.effect,
@@ -4188,20 +4118,13 @@ from (
       end as blocked_by,
       durable.work_state.reason,
       case
-        when durable.work_state.state = 'suspended' then (
-          select coalesce(
-            (
-              select durable.worker.display_name
-              from durable.worker
-              where durable.worker.worker_id = durable.dispatch.awaited_worker
-            ),
-            cast(durable.dispatch.awaited_worker as text)
-          )
-          from durable.dispatch
-          where (
-            durable.dispatch.scope_key = durable.work_state.scope_key
-            and durable.dispatch.work_id = durable.work_state.work_id
-          )
+        when durable.work_state.state = 'suspended' then coalesce(
+          (
+            select durable.worker.display_name
+            from durable.worker
+            where durable.worker.worker_id = durable.work_state.awaited_worker
+          ),
+          cast(durable.work_state.awaited_worker as text)
         )
       end as awaited_worker,
       durable.work_state.effect,
@@ -4579,20 +4502,13 @@ from (
       end as blocked_by,
       durable.work_state.reason,
       case
-        when durable.work_state.state = 'suspended' then (
-          select coalesce(
-            (
-              select durable.worker.display_name
-              from durable.worker
-              where durable.worker.worker_id = durable.dispatch.awaited_worker
-            ),
-            cast(durable.dispatch.awaited_worker as text)
-          )
-          from durable.dispatch
-          where (
-            durable.dispatch.scope_key = durable.work_state.scope_key
-            and durable.dispatch.work_id = durable.work_state.work_id
-          )
+        when durable.work_state.state = 'suspended' then coalesce(
+          (
+            select durable.worker.display_name
+            from durable.worker
+            where durable.worker.worker_id = durable.work_state.awaited_worker
+          ),
+          cast(durable.work_state.awaited_worker as text)
         )
       end as awaited_worker,
       durable.work_state.effect,
@@ -4970,20 +4886,13 @@ from (
       end as blocked_by,
       durable.work_state.reason,
       case
-        when durable.work_state.state = 'suspended' then (
-          select coalesce(
-            (
-              select durable.worker.display_name
-              from durable.worker
-              where durable.worker.worker_id = durable.dispatch.awaited_worker
-            ),
-            cast(durable.dispatch.awaited_worker as text)
-          )
-          from durable.dispatch
-          where (
-            durable.dispatch.scope_key = durable.work_state.scope_key
-            and durable.dispatch.work_id = durable.work_state.work_id
-          )
+        when durable.work_state.state = 'suspended' then coalesce(
+          (
+            select durable.worker.display_name
+            from durable.worker
+            where durable.worker.worker_id = durable.work_state.awaited_worker
+          ),
+          cast(durable.work_state.awaited_worker as text)
         )
       end as awaited_worker,
       durable.work_state.effect,
@@ -5379,20 +5288,13 @@ from (
       end as blocked_by,
       durable.work_state.reason,
       case
-        when durable.work_state.state = 'suspended' then (
-          select coalesce(
-            (
-              select durable.worker.display_name
-              from durable.worker
-              where durable.worker.worker_id = durable.dispatch.awaited_worker
-            ),
-            cast(durable.dispatch.awaited_worker as text)
-          )
-          from durable.dispatch
-          where (
-            durable.dispatch.scope_key = durable.work_state.scope_key
-            and durable.dispatch.work_id = durable.work_state.work_id
-          )
+        when durable.work_state.state = 'suspended' then coalesce(
+          (
+            select durable.worker.display_name
+            from durable.worker
+            where durable.worker.worker_id = durable.work_state.awaited_worker
+          ),
+          cast(durable.work_state.awaited_worker as text)
         )
       end as awaited_worker,
       durable.work_state.effect,
@@ -5770,20 +5672,13 @@ from (
       end as blocked_by,
       durable.work_state.reason,
       case
-        when durable.work_state.state = 'suspended' then (
-          select coalesce(
-            (
-              select durable.worker.display_name
-              from durable.worker
-              where durable.worker.worker_id = durable.dispatch.awaited_worker
-            ),
-            cast(durable.dispatch.awaited_worker as text)
-          )
-          from durable.dispatch
-          where (
-            durable.dispatch.scope_key = durable.work_state.scope_key
-            and durable.dispatch.work_id = durable.work_state.work_id
-          )
+        when durable.work_state.state = 'suspended' then coalesce(
+          (
+            select durable.worker.display_name
+            from durable.worker
+            where durable.worker.worker_id = durable.work_state.awaited_worker
+          ),
+          cast(durable.work_state.awaited_worker as text)
         )
       end as awaited_worker,
       durable.work_state.effect,

@@ -176,20 +176,13 @@ from
       end as blocked_by,
       durable.work_state.reason,
       case
-        when durable.work_state.state = 'suspended' then (
-          select coalesce(
-            (
-              select durable.worker.display_name
-              from durable.worker
-              where durable.worker.worker_id = durable.dispatch.awaited_worker
-            ),
-            cast(durable.dispatch.awaited_worker as text)
-          )
-          from durable.dispatch
-          where (
-            durable.dispatch.scope_key = durable.work_state.scope_key
-            and durable.dispatch.work_id = durable.work_state.work_id
-          )
+        when durable.work_state.state = 'suspended' then coalesce(
+          (
+            select durable.worker.display_name
+            from durable.worker
+            where durable.worker.worker_id = durable.work_state.awaited_worker
+          ),
+          cast(durable.work_state.awaited_worker as text)
         )
       end as awaited_worker,
       durable.work_state.effect,
@@ -313,20 +306,13 @@ select
   end as blocked_by,
   durable.work_state.reason,
   case
-    when durable.work_state.state = 'suspended' then (
-      select coalesce(
-        (
-          select durable.worker.display_name
-          from durable.worker
-          where durable.worker.worker_id = durable.dispatch.awaited_worker
-        ),
-        cast(durable.dispatch.awaited_worker as text)
-      )
-      from durable.dispatch
-      where (
-        durable.dispatch.scope_key = durable.work_state.scope_key
-        and durable.dispatch.work_id = durable.work_state.work_id
-      )
+    when durable.work_state.state = 'suspended' then coalesce(
+      (
+        select durable.worker.display_name
+        from durable.worker
+        where durable.worker.worker_id = durable.work_state.awaited_worker
+      ),
+      cast(durable.work_state.awaited_worker as text)
     )
   end as awaited_worker,
   durable.work_state.effect,

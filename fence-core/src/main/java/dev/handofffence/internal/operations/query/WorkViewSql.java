@@ -223,13 +223,10 @@ public final class WorkViewSql {
         field(
             select(WORKER.DISPLAY_NAME)
                 .from(WORKER)
-                .where(WORKER.WORKER_ID.eq(DISPATCH.AWAITED_WORKER)));
+                .where(WORKER.WORKER_ID.eq(WORK_STATE.AWAITED_WORKER)));
     return when(
         WORK_STATE.STATE.eq(inline("suspended")),
-        field(
-            select(coalesce(name, DISPATCH.AWAITED_WORKER.cast(SQLDataType.CLOB)))
-                .from(DISPATCH)
-                .where(isSameJob(DISPATCH, WORK_STATE))));
+        coalesce(name, WORK_STATE.AWAITED_WORKER.cast(SQLDataType.CLOB)));
   }
 
   private static <T> Field<T> fromLatestPermit(Field<T> column) {
