@@ -171,6 +171,21 @@ class NeedsAttentionTest {
   }
 
   @Test
+  void withdrawnSuccessThatUncoversAnOlderLoss_needsAttention() {
+    shop.deploy(ProviderSafety.IDEMPOTENT);
+    shop.enqueue(ORDER, Reply.PAY);
+    shop.rotateEpoch();
+    shop.runLater();
+    shop.acknowledgeFailover();
+
+    Bank.Operation payment = shop.bank.first(ORDER).decline();
+    shop.correct(shop.byId(ORDER), Shop.evidence(payment).reference(payment.reference));
+
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+    assertJob(WorkStatus.SUCCEEDED, true);
+  }
+
+  @Test
   void finishedJobWithAnOpenRequest_isNotPurgedUntilItIsResolved() {
     shop.deploy(ProviderSafety.IDEMPOTENT);
     shop.attempt(ORDER, Reply.TIME_OUT, Reply.PAY);

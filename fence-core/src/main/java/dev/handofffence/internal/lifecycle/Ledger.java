@@ -421,10 +421,20 @@ final class Ledger {
     return openRequests.stream().anyMatch(request -> !request.isLoss());
   }
 
-  /** Whether the effect would be unknown even if no loss were open. */
+  /**
+   * Whether the effect is unknown for a reason other than a failover. That includes a withdrawn
+   * success which had hidden a loss, because the failover may have been acknowledged meanwhile.
+   */
   boolean hasOwnDoubt() {
     return effect == Effect.UNKNOWN
-        && (hasSuccess() || openOperation().isPresent() || hasOpenAttempt());
+        && (hasSuccess()
+            || openOperation().isPresent()
+            || hasOpenAttempt()
+            || reports.stream().filter(Fact::isSuccess).anyMatch(this::followsOpenLoss));
+  }
+
+  private boolean followsOpenLoss(Fact report) {
+    return openLosses().stream().anyMatch(loss -> loss.revision() < report.revision());
   }
 
   List<Fact> openLosses() {
