@@ -96,6 +96,15 @@ record Unattended(Shop shop) {
         counted.add(order);
       }
     }
+    for (Order order : shop.orders()) {
+      if (order.deployment.equals(deployment)) {
+        boolean isListed = shop.oracle.job(order).filter(WorkView::needsAttention).isPresent();
+        shop.journal.require(
+            isListed == counted.contains(order),
+            order,
+            "the list of jobs that need attention is wrong");
+      }
+    }
     // An alert names no job. Only the exact number shows that none hides behind another.
     long alerted = Math.round(alerts.value(Alerts.JOBS, deployment.name));
     if (alerted != counted.size()) {
