@@ -45,9 +45,8 @@ class PrivilegesTest {
     // not need one, because PostgreSQL resolves the names in the body when the function is created.
     // Setting search_path would also prevent inlining. Such a function is therefore exempt, unless
     // SECURITY DEFINER or a SET clause already prevents inlining. Three functions that claims
-    // inline
-    // cannot have such a body (see CatalogRulesTest). They use the search_path of the functions
-    // that call them, so only the owner may execute them.
+    // inline cannot have such a body (see CatalogRulesTest). They use the search_path of the
+    // functions that call them, so only the owner may execute them.
     assertThat(
             database.queryValue(
                 """

@@ -1,5 +1,7 @@
 package dev.handofffence.internal.lifecycle;
 
+import dev.handofffence.internal.log.FailureLog;
+import org.slf4j.event.Level;
 import static dev.handofffence.generated.Tables.COMPLETION_EVENT;
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
@@ -59,6 +61,7 @@ import org.slf4j.LoggerFactory;
  */
 final class JobReadSql {
   private static final Logger LOG = LoggerFactory.getLogger(JobReadSql.class);
+  private static final FailureLog FAILURES = new FailureLog(System::nanoTime);
 
   private static final ArrayColumn<JobKey, Long> SCOPE_KEY =
       ArrayColumn.of("job", "scope_key", SQLDataType.BIGINT, JobKey::scopeKey);
@@ -281,7 +284,8 @@ final class JobReadSql {
                 outcomes.getOrDefault(id, List.of()),
                 unmatched.getOrDefault(id, List.of()));
       } catch (RuntimeException e) { // the other jobs of the batch must not fail with it
-        LOG.error("Job {} is damaged: {}. Run `fence doctor`.", id, Failures.describe(e));
+        String message = "Job %s is damaged: %s. Run `fence doctor`.".formatted(id, Failures.describe(e));
+        FAILURES.log(LOG, Level.ERROR, "damaged", message);
         continue;
       }
       Optional<Row> dispatch = dispatchRows.getOrDefault(id, List.of()).stream().findAny();
