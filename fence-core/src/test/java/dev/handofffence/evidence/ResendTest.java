@@ -189,6 +189,53 @@ class ResendTest {
   }
 
   @Test
+  void resend_isNotMadeAtAnotherDestination() {
+    permitResend(PAY_THEN_TIME_OUT);
+    shop.account = Optional.of(Shop.OTHER_ACCOUNT);
+
+    shop.runLater();
+    assertThat(shop.otherBank.requests(ORDER)).isZero();
+    assertNeedsAPerson();
+
+    shop.account = Optional.empty();
+    isQueueing = false;
+    shop.runLater();
+    assertPaidOnce();
+  }
+
+  @Test
+  void declineThatALookupFoundEarlier_doesNotAnswerTheRetry() {
+    shop.attempt(ORDER, PAY_THEN_TIME_OUT, PAY_THEN_TIME_OUT);
+    var complete = shop.reconciler;
+    var decline = Shop.evidence(shop.bank.first(ORDER).decline());
+    shop.reconciler = (work, cancellation) -> decline;
+    shop.runLater();
+    shop.retry(shop.byId(ORDER).includingRejected());
+    shop.run();
+
+    shop.runLater();
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+
+    shop.reconciler = complete;
+    isQueueing = false;
+    shop.runLater();
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
+    assertThat(shop.bank.charges(ORDER)).isOne();
+  }
+
+  @Test
+  void followUpWithoutAReference_doesNotRuleOutASecondCharge() {
+    permitResend(PAY_THEN_TIME_OUT);
+    shop.run();
+    shop.reconciler = (work, cancellation) -> Evidence.applied("receipt");
+
+    run(2, ofDays(1));
+
+    assertThat(shop.bank.charges(ORDER)).isEqualTo(2);
+    assertThat(shop.conflicts(ORDER)).containsExactly(POSSIBLE_DUPLICATE);
+  }
+
+  @Test
   void withoutAnEmptyLookup_theResendWaits() {
     permitResend(PAY_THEN_TIME_OUT);
     isSearchDown = true;

@@ -96,6 +96,17 @@ class DefaultBreakerTest {
   }
 
   @Test
+  void newerJobsOfFailingScopes_doNotTakeEveryProbe() {
+    var contract = manual();
+    fail(contract, 1, "a", "b", "c", "d", "e");
+    flow.enqueue(contract, 1, "healthy");
+    clock.advance(COOLDOWN);
+    flow.enqueue(contract, 3, "a", "b", "c", "d", "e");
+
+    assertThat(flow.run(contract, DOWN)).containsExactly("healthy");
+  }
+
+  @Test
   void success_resetsTheCount() {
     var contract = manual();
     fail(contract, 4, "a");
