@@ -365,7 +365,13 @@ final class Ledger {
    */
   Instant sendUntil(Duration timeout, int generation) {
     return sendUntil(
-        present, timeout, only(limitingRequests(), each -> each.generation() < generation));
+        present, timeout, only(limitingLastClaim(), each -> each.generation() < generation));
+  }
+
+  /** A worker with another destination cannot repeat the lookup that must precede the resend. */
+  private List<Request> limitingLastClaim() {
+    List<Request> limiting = limitingRequests();
+    return only(openRequests, each -> limiting.contains(each) || !present.reaches(each.declared()));
   }
 
   /** Returns the open requests, except those that the resend and its safe repeats may follow. */
@@ -396,8 +402,9 @@ final class Ledger {
 
   /** Whether the last worker to claim the job cannot reach the destination of an open request. */
   boolean isOpenElsewhere() {
-    return limitingRequests().stream()
-        .anyMatch(each -> each.declared().allowsRepeats() && !present.reaches(each.declared()));
+    return openRequests.stream()
+        .filter(each -> each.declared().allowsRepeats() || guesses.excuses(each))
+        .anyMatch(each -> !present.reaches(each.declared()));
   }
 
   /** Returns the failover that made the effect unknown, if it was known before that failover. */
