@@ -148,9 +148,9 @@ public final class Job {
         .isPresent();
   }
 
-  /** Whether the provider has answered one of the job's attempts with this operation. */
+  /** Whether this operation is known to belong to an attempt that is no longer open. */
   public boolean hasAttemptWith(@Nullable String reference) {
-    return !ledger().attemptsWith(reference).isEmpty();
+    return ledger().isAccountedFor(reference);
   }
 
   Instant now() {

@@ -313,6 +313,18 @@ final class Ledger {
   }
 
   /**
+   * Whether an operation cannot be that of an open request, because an attempt has named it, or its
+   * rejection was known when a lookup closed the earlier requests.
+   */
+  boolean isAccountedFor(@Nullable String reference) {
+    List<Fact> proofs = only(lookups, lookup -> !Guesses.isGuess(lookup));
+    return !attemptsWith(reference).isEmpty()
+        || rejections()
+            .filter(known -> reference != null && reference.equals(known.reference()))
+            .anyMatch(known -> proofs.stream().anyMatch(p -> p.revision() > known.revision()));
+  }
+
+  /**
    * Returns the operation to look at: the one that was applied, or else the open one. An operation
    * without an effect is returned only if the job had no effect. An operator who looked it up would
    * otherwise draw that conclusion.

@@ -124,7 +124,7 @@ public record Lookup(
    */
   private Cause conclusion(Ledger ledger, @Nullable Instant quietSince) {
     if (answer.isRejection()
-        && ledger.attemptsWith(answer.reference()).isEmpty()
+        && !ledger.isAccountedFor(answer.reference())
         && !ledger.guesses.isResendOpen()) {
       return new Cause.Resolved(answer.about(null));
     } else if (ledger.openRequests.stream()
