@@ -184,9 +184,11 @@ public sealed interface Cause {
       }
     }
 
-    /** A lookup that misses even the known success can also have missed a second one. */
+    /** A lookup that does not name even one success can also have missed a second one. */
     private boolean sawEverything(Ledger ledger, Declaration asked) {
-      return (ledger.effect() != Effect.YES || found.operations.stream().anyMatch(Fact::isSuccess))
+      boolean namesSuccess =
+          found.operations.stream().anyMatch(each -> each.isSuccess() && each.reference() != null);
+      return (ledger.effect() != Effect.YES || namesSuccess)
           && ledger
               .attempts()
               .filter(ledger.guesses::excuses)
