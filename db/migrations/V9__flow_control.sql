@@ -833,6 +833,7 @@ $$;
 
 -- Updates holds and circuit breakers from a batch of provider responses. The worker calls it before recording the
 -- outcomes, because responses of ended claims are ignored. The kinds are those of the Java enum ProviderResponse.Kind.
+-- An unrepeatable send that fails after its claim still counts, because a provider that hangs causes no other failure.
 -- Successes of a healthy provider need no lock and no write.
 CREATE FUNCTION durable.record_responses(scopes bigint[], ids uuid[], generations integer[], kinds text[],
                                          retry_after_micros bigint[]) RETURNS void
@@ -856,13 +857,19 @@ BEGIN
         SELECT g.scope, g.id, g.kind, g.micros, j.*
         FROM unnest(scopes, ids, generations, kinds, retry_after_micros)
                  WITH ORDINALITY AS g (scope, id, generation, kind, micros, n),
-             LATERAL (SELECT d.leased_at, d.probe, coalesce(m.provider, c.name) AS provider, x.failure_threshold
+             LATERAL (SELECT coalesce((SELECT a.granted_at
+                                       FROM durable.permit a
+                                       WHERE g.kind = 'failed_unrepeatable' AND a.scope_key = g.scope
+                                         AND a.work_id = g.id AND a.lease_generation = g.generation),
+                                      d.leased_at) AS leased_at,
+                             d.probe, coalesce(m.provider, c.name) AS provider, x.failure_threshold
                       FROM durable.dispatch d
                                JOIN durable.contract c USING (contract_key)
                                LEFT JOIN durable.provider_contract m ON m.contract_name = c.name
                                LEFT JOIN durable.provider x USING (provider)
                       WHERE d.scope_key = g.scope AND d.work_id = g.id
-                        AND (d.state = 'leased' AND d.lease_generation = g.generation) IS TRUE
+                        AND (d.state = 'leased' AND d.lease_generation = g.generation
+                            OR g.kind = 'failed_unrepeatable') IS TRUE
                       OFFSET 0) j
         WHERE CASE WHEN g.kind IN ('not_sent', 'failed_before_send') THEN j.probe
                    WHEN g.kind = 'failed' THEN j.failure_threshold > 0
