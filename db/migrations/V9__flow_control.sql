@@ -480,7 +480,9 @@ BEGIN
                  SELECT g.*, w.allowed AS for_provider, a.allowed AS for_scope, coalesce(w.reason, a.reason) AS cause,
                         coalesce(w.until, a.until) AS until,
                         CASE WHEN least(w.allowed, a.allowed) = 1
-                                 THEN durable.probe_start(g.name, contract_keys[g.n], g.scope, ranks[g.n]) END AS start
+                                 THEN durable.probe_start(g.name, contract_keys[g.n], g.scope, ranks[g.n]) END AS start,
+                        (SELECT s.failed_at FROM durable.provider_state s
+                         WHERE w.allowed = 1 AND s.scope_key = g.scope AND s.provider = g.name) AS failed_at
                  FROM given g
                           LEFT JOIN whole w ON w.name = g.name AND g.pause IS NULL,
                       durable.provider_allowance(CASE WHEN w.reason IS NULL THEN w.name END, g.scope, true) a),
@@ -490,7 +492,11 @@ BEGIN
                  FROM part p, generate_series(1, max_per_partition) AS turn
                  WHERE pause IS NULL AND cause IS NULL AND start IS DISTINCT FROM 'infinity'),
              by_provider AS (
-                 SELECT *, row_number() OVER (PARTITION BY name ORDER BY turn, start DESC NULLS LAST, n) AS in_provider
+                 -- The scope that has gone longest without a failure supplies the probe.
+                 SELECT *, row_number() OVER (
+                     PARTITION BY name
+                     ORDER BY turn, CASE WHEN isfinite(start) THEN coalesce(failed_at, '-infinity') END,
+                              start DESC NULLS LAST, n) AS in_provider
                  FROM by_scope
                  WHERE (in_scope > for_scope) IS NOT TRUE),
              allotted AS MATERIALIZED (
