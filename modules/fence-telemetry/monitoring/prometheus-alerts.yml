@@ -39,7 +39,7 @@ groups:
           severity: page
         annotations:
           summary: "The circuit breaker of {{ $labels.provider }} is open"
-          description: "Jobs wait until a probe succeeds. Run fence flow status for details."
+          description: "Jobs wait until a probe succeeds (fence flow status). If a provider without idempotency keys may be queueing requests, pause its jobs."
       - alert: FencePaused
         expr: max by (target) (fence_pauses) > 0
         for: 4h

@@ -39,10 +39,10 @@ class MovingJobsTest {
 
   private static final String TAKE_TASKS =
       """
-      CREATE TABLE IF NOT EXISTS moving_tasks (LIKE scheduled_tasks INCLUDING ALL, taken_at timestamptz DEFAULT now());
+      CREATE TABLE IF NOT EXISTS old_shipments (LIKE scheduled_tasks INCLUDING ALL, taken_at timestamptz DEFAULT now());
 
       WITH taken AS (DELETE FROM scheduled_tasks WHERE task_name = 'ship' RETURNING *)
-      INSERT INTO moving_tasks SELECT * FROM taken;
+      INSERT INTO old_shipments SELECT * FROM taken;
       """;
 
   /** The name of an order says what happens to it in the old queue. */
@@ -83,7 +83,7 @@ class MovingJobsTest {
   void runTheOldQueueAndDeploy(DSLContext db, DataSource source, TestWorker worker) {
     db.execute(
         """
-        DROP TABLE IF EXISTS scheduled_tasks, moving_tasks, shipments;
+        DROP TABLE IF EXISTS scheduled_tasks, old_shipments, shipments;
         CREATE TABLE shipments (order_id text PRIMARY KEY, label text NOT NULL);
         CREATE TABLE scheduled_tasks (
           task_name text, task_instance text, task_data bytea, execution_time timestamptz, priority smallint, state text,
@@ -133,7 +133,7 @@ class MovingJobsTest {
     assertThat(carrier.labels).as("before its start time").doesNotContain("waiting");
 
     carrier.createLabel("failed-late"); // an old request takes effect within the lookup delay
-    db.execute("UPDATE moving_tasks SET taken_at = taken_at - interval '11 minutes'");
+    db.execute("UPDATE old_shipments SET taken_at = taken_at - interval '11 minutes'");
     carrier.lookupsUntilFailure = 3;
     assertThatThrownBy(() -> move(db, queue)).hasMessage("503");
     db.execute(TAKE_TASKS);
@@ -141,7 +141,7 @@ class MovingJobsTest {
     worker.advance(Duration.ofDays(2));
 
     List<String> byOldQueue = db.fetch("SELECT order_id FROM shipments").getValues(0, String.class);
-    assertThat(db.fetch("SELECT * FROM moving_tasks")).isEmpty();
+    assertThat(db.fetch("SELECT * FROM old_shipments")).isEmpty();
     assertThat(byOldQueue)
         .containsExactlyInAnyOrder(
             "failed-labeled",
@@ -163,7 +163,7 @@ class MovingJobsTest {
 
   @Test
   void trustingTheFailureCount_shipsTwice(DSLContext db, WorkQueue queue, TestWorker worker) {
-    db.fetch("SELECT task_instance FROM moving_tasks WHERE coalesce(consecutive_failures, 0) = 0")
+    db.fetch("SELECT task_instance FROM old_shipments WHERE coalesce(consecutive_failures, 0) = 0")
         .getValues(0, String.class)
         .forEach(order -> queue.enqueueAndCommit(SHIP.request(order, order)));
 
@@ -175,14 +175,14 @@ class MovingJobsTest {
 
   void move(DSLContext db, WorkQueue queue) {
     String movable =
-        "SELECT * FROM moving_tasks WHERE version = 1 OR taken_at < now() - interval '10 minutes'";
+        "SELECT * FROM old_shipments WHERE version = 1 OR taken_at < now() - interval '10 minutes'";
     for (Record task : db.fetch(movable)) {
       String order = task.get("task_instance", String.class);
       boolean isUntried = task.get("version", long.class) == 1;
       Optional<String> label = isUntried ? Optional.empty() : carrier.findLabel(order);
       db.transaction(
           tx -> {
-            tx.dsl().execute("DELETE FROM moving_tasks WHERE task_instance = ?", order);
+            tx.dsl().execute("DELETE FROM old_shipments WHERE task_instance = ?", order);
             if (label.isPresent()) {
               markShipped(tx.dsl(), order, label.get());
             } else {

@@ -1,7 +1,5 @@
 package dev.handofffence.internal.lifecycle;
 
-import dev.handofffence.internal.log.FailureLog;
-import org.slf4j.event.Level;
 import static dev.handofffence.generated.Tables.COMPLETION_EVENT;
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
@@ -28,6 +26,7 @@ import static org.jooq.impl.DSL.selectOne;
 import static org.jooq.impl.DSL.trueCondition;
 import static org.jooq.impl.DSL.when;
 
+import dev.handofffence.internal.log.FailureLog;
 import dev.handofffence.internal.log.Failures;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
@@ -54,6 +53,7 @@ import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Locks and reads jobs with their facts. Locking and reading are separate statements, so that the
@@ -284,7 +284,8 @@ final class JobReadSql {
                 outcomes.getOrDefault(id, List.of()),
                 unmatched.getOrDefault(id, List.of()));
       } catch (RuntimeException e) { // the other jobs of the batch must not fail with it
-        String message = "Job %s is damaged: %s. Run `fence doctor`.".formatted(id, Failures.describe(e));
+        String message =
+            "Job %s is damaged: %s. Run `fence doctor`.".formatted(id, Failures.describe(e));
         FAILURES.log(LOG, Level.ERROR, "damaged", message);
         continue;
       }

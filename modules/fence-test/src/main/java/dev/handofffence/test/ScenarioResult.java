@@ -9,6 +9,7 @@ import dev.handofffence.test.RecordedAttempt.Call;
 import dev.handofffence.test.RecordedAttempt.Phase;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 
@@ -54,13 +55,13 @@ record ScenarioResult(
    */
   void requireSuccess() {
     if (!wasAccepted()) {
+      Optional<Throwable> error =
+          run.attempts().stream().flatMap(attempt -> attempt.errors().stream()).findFirst();
       throw new AssertionError(
           "verifyFailureModes needs a request that succeeds without faults, but this one is "
-              + describeFinalState(),
-          run.attempts().stream()
-              .flatMap(attempt -> attempt.errors().stream())
-              .findFirst()
-              .orElse(null));
+              + describeFinalState()
+              + error.map(first -> " after " + first).orElse(""),
+          error.orElse(null));
     }
   }
 

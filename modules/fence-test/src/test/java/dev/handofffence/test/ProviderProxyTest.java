@@ -17,6 +17,7 @@ import com.sun.net.httpserver.HttpServer;
 import dev.handofffence.Evidence;
 import dev.handofffence.LookupDelay;
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.SendCheck;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExit;
@@ -36,6 +37,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -256,6 +258,16 @@ final class ProviderProxyTest {
     assertReported(
         job(MANUAL_RESOLUTION, work -> exitOf(send(post("/invalid", "")))),
         "this one is FAILED (http_422)");
+    assertReported(
+        job(
+            MANUAL_RESOLUTION,
+            work -> {
+              CompletableFuture.supplyAsync(SendCheck::current, task -> new Thread(task).start())
+                  .join()
+                  .verify();
+              return succeeded("sent");
+            }),
+        "work.carryTo");
     stub.stop(0);
     assertThatThrownBy(() -> verify(job(MANUAL_RESOLUTION, work -> exitOf(send(transfer("a"))))))
         .isInstanceOf(IllegalStateException.class)
