@@ -318,8 +318,9 @@ class ResendTest {
     assertNeedsAPerson();
   }
 
-  @Test
-  void lookupsWithinTheWindow_doNotExtendIt() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void requestThatTheKeyNoLongerCovers_isLookedUpFirst(boolean dropsKeys) {
     shop.deploy(PROVIDER_KEYED);
     shop.enqueue(ORDER);
     shop.run(
@@ -334,7 +335,8 @@ class ResendTest {
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.NO);
 
     isQueueing = false;
-    run(1, ofDays(2));
+    shop.deploy(dropsKeys ? RECONCILE_BEFORE_RETRY : PROVIDER_KEYED);
+    run(1, dropsKeys ? ofMinutes(1) : ofDays(2));
 
     assertThat(shop.bank.charges(ORDER)).isOne();
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);

@@ -10,7 +10,6 @@ import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
 import static dev.handofffence.internal.sql.Conditions.inArray;
 import static dev.handofffence.internal.sql.Conditions.isNotTrue;
-import static dev.handofffence.internal.sql.Conditions.isTrue;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.field;
@@ -103,7 +102,13 @@ final class ClaimSql {
 
   static final Field<Double> DUE_SECONDS = named("due_seconds", SQLDataType.DOUBLE);
   static final Field<Boolean> HAS_UNMATCHED = named("has_unmatched", SQLDataType.BOOLEAN);
+
+  /**
+   * Whether the attempt is the resend under the previous declaration. Null if the job has no resend
+   * ahead.
+   */
   static final Field<Boolean> IS_RESEND = named("is_resend", SQLDataType.BOOLEAN);
+
   static final Field<Boolean> IS_ORDERED = named("is_ordered", SQLDataType.BOOLEAN);
   static final Field<Double> WAIT_SECONDS = named("wait_seconds", SQLDataType.DOUBLE);
   static final Field<Double> LEASE_SECONDS = named("lease_seconds", SQLDataType.DOUBLE);
@@ -226,8 +231,7 @@ final class ClaimSql {
                 leased(DISPATCH.RANK),
                 leased(DISPATCH.LEASED_AT),
                 leased(DISPATCH.EFFECT),
-                field(isTrue(leased(DISPATCH.RESEND_FROM).le(leased(DISPATCH.LEASED_AT))))
-                    .as(IS_RESEND),
+                field(leased(DISPATCH.RESEND_FROM).le(leased(DISPATCH.LEASED_AT))).as(IS_RESEND),
                 destination().as(PERMIT.DESTINATION),
                 Times.seconds(leased(DISPATCH.DUE_AT)).as(DUE_SECONDS),
                 Times.secondsBetween(leased(DISPATCH.LEASED_AT), leased(DISPATCH.LEASE_EXPIRES_AT))

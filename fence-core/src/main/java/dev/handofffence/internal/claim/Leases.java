@@ -321,9 +321,14 @@ public final class Leases {
         row.get(WORK.IDEMPOTENCY_KEY),
         Headers.of(row.get(WORK.HEADERS)),
         row.get(ClaimSql.IS_ORDERED),
-        row.get(ClaimSql.IS_RESEND),
+        isResend(row.get(ClaimSql.IS_RESEND), declaration),
         declaration,
         maySend && !row.get(ClaimSql.HAS_UNMATCHED));
+  }
+
+  /** The key that was expected to cover the attempt does not if this worker declares none. */
+  private static boolean isResend(@Nullable Boolean wasExpected, Declaration declaration) {
+    return wasExpected != null && (wasExpected || !declaration.allowsRepeats());
   }
 
   /**

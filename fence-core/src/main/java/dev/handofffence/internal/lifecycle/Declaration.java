@@ -58,7 +58,7 @@ public record Declaration(
     return windowStart == null ? null : Duration.between(windowStart, windowEnd);
   }
 
-  boolean allowsRepeats() {
+  public boolean allowsRepeats() {
     return safety == ProviderSafety.IDEMPOTENT || safety == ProviderSafety.PROVIDER_KEYED;
   }
 

@@ -149,7 +149,7 @@ public final class Job {
   }
 
   /** Whether this operation is known to belong to an attempt that is no longer open. */
-  public boolean hasAttemptWith(@Nullable String reference) {
+  public boolean isAccountedFor(@Nullable String reference) {
     return ledger().isAccountedFor(reference);
   }
 

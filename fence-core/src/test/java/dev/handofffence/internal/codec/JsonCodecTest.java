@@ -392,6 +392,12 @@ class JsonCodecTest {
   }
 
   @Test
+  void fieldsThatAreNotStored_areNotCompared() {
+    assertThat(encodeAndVerify(Payloads.Cached.class, new Payloads.Cached()))
+        .isEqualTo("{\"cents\":0}");
+  }
+
+  @Test
   void everySupportedType_passesVerification() {
     assertThat(encodeAndVerify(AllTypes.class, allTypes())).isEqualTo(encode(allTypes()));
   }
