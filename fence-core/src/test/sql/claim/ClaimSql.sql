@@ -249,7 +249,7 @@ select
   leased.rank,
   leased.leased_at,
   leased.effect,
-  ((leased.resend_from <= leased.leased_at) is true) as is_resend,
+  (leased.resend_from <= leased.leased_at) as is_resend,
   (select d from unnest(cast(
     :part_contract_key
     as bigint[]
