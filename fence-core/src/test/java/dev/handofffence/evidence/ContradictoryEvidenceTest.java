@@ -10,6 +10,7 @@ import dev.handofffence.WorkState;
 import dev.handofffence.evidence.Bank.Operation;
 import dev.handofffence.evidence.Bank.Reply;
 import dev.handofffence.evidence.Shop.Match;
+import dev.handofffence.fixture.Declarations;
 import dev.handofffence.operator.WorkConflict;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
@@ -42,7 +43,7 @@ class ContradictoryEvidenceTest {
   @Tag("slow")
   void contradiction_makesTheEffectUnknownInAnyOrder(
       ProviderSafety safety, Reply reply, String sequences) {
-    shop.deploy(safety);
+    shop.deploy(Declarations.withLenientBreaker(Shop.contract(safety)));
     List<String> orders = List.of(sequences.split(" ", -1));
     for (String order : orders) {
       int exit = order.indexOf('X');

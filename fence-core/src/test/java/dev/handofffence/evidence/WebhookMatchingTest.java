@@ -5,7 +5,6 @@ import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
 import static dev.handofffence.WorkState.FAILED;
 import static dev.handofffence.WorkState.READY;
 import static dev.handofffence.WorkState.SUCCEEDED;
-import static dev.handofffence.WorkState.SUSPENDED;
 import static dev.handofffence.evidence.Bank.Reply.ACCEPT;
 import static dev.handofffence.evidence.Shop.ORDER;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -207,6 +206,10 @@ class WebhookMatchingTest {
     shop.attempt("42/alice", ACCEPT);
     shop.failOver();
     shop.attempt("42/bob", ACCEPT);
+    if (safety != PROVIDER_KEYED) {
+      shop.store.operator().failovers().release(Shop.byContract(), Payment.AUDIT);
+      shop.run();
+    }
     Operation alice = shop.bank.first("42/alice").pay();
     Operation bob = shop.bank.first("42/bob").decline();
 
@@ -217,7 +220,7 @@ class WebhookMatchingTest {
     shop.acknowledgeFailover();
 
     assertThat(shop.bank.charges("42/bob")).isZero();
-    assertThat(shop.state("42/bob")).isEqualTo(safety == PROVIDER_KEYED ? FAILED : SUSPENDED);
+    assertThat(shop.state("42/bob")).isEqualTo(FAILED);
     assertThat(shop.effect("42/bob")).isNotEqualTo(Effect.YES);
     assertThat(shop.conflicts("42/bob")).isEmpty();
   }

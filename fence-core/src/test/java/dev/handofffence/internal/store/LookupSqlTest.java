@@ -37,16 +37,24 @@ class LookupSqlTest {
         find(before, firstJob);
       }
       long baselinePages = find(before, firstJob);
+      long baselineWithPlanning = findWithANewPlan(firstJob);
 
       rows.write(20_000);
       UUID middleJob = rows.write();
       rows.write(20_000);
 
       assertThat(find(before, middleJob)).as("with its old plan").isLessThan(baselinePages + 50);
-      try (Connection after = database.runtime().getConnection()) {
-        find(after, firstJob); // a session reads the metapage of every index once
-        assertThat(find(after, middleJob)).as("with a new plan").isLessThan(baselinePages + 50);
-      }
+      assertThat(findWithANewPlan(middleJob))
+          .as("with a new plan")
+          .isLessThan(baselineWithPlanning + 20);
+    }
+  }
+
+  /** Planning reads the metapage of each empty index, whatever the size of the scope. */
+  private long findWithANewPlan(UUID work) throws SQLException {
+    try (Connection session = database.runtime().getConnection()) {
+      find(session, work); // a session reads the metapage of every other index once
+      return find(session, work);
     }
   }
 
