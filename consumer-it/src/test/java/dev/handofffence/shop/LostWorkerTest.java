@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests that another worker takes over the job of a worker process that was killed or frozen. */
-@Tag("slow")
+@Tag("nightly")
 @Timeout(300)
 class LostWorkerTest {
 

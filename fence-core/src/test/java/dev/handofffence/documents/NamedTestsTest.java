@@ -53,7 +53,7 @@ class NamedTestsTest {
     assertThat(citations(guarantees)).hasSizeGreaterThan(30);
     for (MatchResult test : citations(guarantees)) {
       assertThat(source(test)).as(test.group()).doesNotContainPattern("@Disabled\\b");
-      TAG.matcher(source(test))
+      TAG.matcher(annotations(test))
           .results()
           .map(tag -> tag.group(1))
           .filter(excluded::contains)
@@ -79,6 +79,17 @@ class NamedTestsTest {
     return test.group(2) == null
         ? !source(test).isEmpty()
         : source(test).contains("void " + test.group(2) + "(");
+  }
+
+  /** Returns the source whose tags apply. For a method, that excludes the other methods. */
+  private static String annotations(MatchResult test) {
+    String source = source(test);
+    if (test.group(2) == null) {
+      return source;
+    }
+    int method = source.indexOf("void " + test.group(2) + "(");
+    return source.substring(0, source.indexOf("class " + test.group(1)))
+        + source.substring(source.lastIndexOf("\n\n", method), method);
   }
 
   private static String source(MatchResult test) {

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Runs the events that can affect a pending payment in every possible sequence. In each sequence,
  * the provider is called once, the job finishes, and its completion callback runs once.
  */
-@Tag("slow")
+@Tag("nightly")
 class OutcomeOrderTest {
 
   @AutoClose private static final Store STORE = new Store();

@@ -130,6 +130,7 @@ class StandbyFailoverTest extends ReplicatedStore {
    */
   @ParameterizedTest
   @CsvSource({"false, false", "true, false", "true, true"})
+  @Tag("nightly")
   void restoreAndPromotion_isNotCoveredBySynchronousReplication(
       boolean isSnapshot, boolean workerSurvives) throws IOException {
     merchant.store.declareSynchronousReplication(true, AuditInfo.reason("test").actor("olga"));

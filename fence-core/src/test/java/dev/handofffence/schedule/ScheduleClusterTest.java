@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
  * Three worker processes enqueue runs of the same schedules and are killed one by one. The provider
  * does not deduplicate requests, so its ledger would show any run that was sent twice.
  */
-@Tag("slow")
+@Tag("nightly")
 class ScheduleClusterTest {
   private static final WorkContract<String, String> TICK =
       WorkContract.of("tick", String.class, String.class, ProviderSafety.MANUAL_RESOLUTION);

@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
  * Adds columns and an index while pg_dump holds its table locks, two workers of this release run
  * and an application enqueues.
  */
-@Tag("slow")
+@Tag("nightly")
 @Timeout(600)
 class UpgradeDuringBackupTest {
   private static final Logger LOG = LoggerFactory.getLogger(UpgradeDuringBackupTest.class);

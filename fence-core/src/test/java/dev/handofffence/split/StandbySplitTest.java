@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Splits a store by promoting a streaming standby while its primary keeps running. */
-@Tag("slow")
+@Tag("nightly")
 class StandbySplitTest {
 
   @AutoClose

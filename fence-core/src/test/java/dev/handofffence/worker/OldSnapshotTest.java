@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Counts the index entries that a worker reads while vacuum cannot remove finished jobs. */
 @Timeout(300)
-@Tag("slow")
+@Tag("nightly")
 class OldSnapshotTest {
 
   private static final long DEAD_ROWS = 150_000;

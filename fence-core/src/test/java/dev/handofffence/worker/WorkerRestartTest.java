@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Timeout;
 /**
  * Tests that no job is lost or duplicated when the database server crashes and restarts under load.
  */
-@Tag("slow")
+@Tag("nightly")
 @Timeout(300)
 class WorkerRestartTest {
 

@@ -35,6 +35,7 @@ class StatementPlansTest {
   private static final Map<String, String> UNBOUNDED =
       Map.ofEntries(
           entry("CountSql.COUNTS", "counts the jobs that have not succeeded"),
+          entry("CountSql.OPEN", "the doctor counts the unfinished jobs"),
           entry("CountSql.RECENT", "counts the unfinished jobs, in one process at a time"),
           entry("RollupSql.SAMPLE_BACKLOG[0]", "counts the ready jobs, once a minute per store"),
           entry("CountSql.FAILING_CALLS", "examines pending callbacks and suspended jobs"),

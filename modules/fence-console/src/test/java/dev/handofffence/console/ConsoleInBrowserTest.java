@@ -160,6 +160,7 @@ class ConsoleInBrowserTest {
     "store, /store",
     "no-page, /other"
   })
+  @Tag("nightly")
   void everyPage_isAccessible(String name, String path) {
     sharedPage.navigate(fixture.url(path));
     sharedPage.locator("details").all().forEach(Locator::click);

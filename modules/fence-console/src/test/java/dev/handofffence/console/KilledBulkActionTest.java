@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
  * Kills the console in the middle of a bulk command, and verifies that the command completes when
  * its confirmation form is submitted to a new console process.
  */
-@Tag("slow")
+@Tag("nightly")
 class KilledBulkActionTest {
 
   private static final int JOBS = 10_000;

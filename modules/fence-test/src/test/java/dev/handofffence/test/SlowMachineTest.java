@@ -35,7 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests that {@link TestWorker#verifyFailureModes} gives the same verdict on a machine that pauses.
  * A pause is simulated by letting the store's time pass without the test kit's knowledge.
  */
-@Tag("slow")
+@Tag("nightly")
 @FenceTest(migrations = {})
 final class SlowMachineTest {
 
