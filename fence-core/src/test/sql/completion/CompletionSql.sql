@@ -4,6 +4,21 @@ select pg_catalog.set_config('lock_timeout', '100ms', true);
 -- CompletionSql.BEGIN_BATCH[1]
 declare durable_batch cursor with hold for select pg_catalog.current_setting('durable.a_callback_must_not_commit');
 
+-- CompletionSql.BEGIN_CALL[0]: StoreSql.SET_READ_COMMITTED
+-- CompletionSql.BEGIN_CALL[1]
+select
+  pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
+  pg_catalog.set_config('durable.scopes', :scopes, true),
+  case
+    when pg_catalog.current_setting('idle_in_transaction_session_timeout') = '0' then pg_catalog.set_config('idle_in_transaction_session_timeout', '60000', true)
+  end,
+  pg_catalog.set_config(
+    'durable.callers_seqscan',
+    pg_catalog.current_setting('enable_seqscan'),
+    true
+  ),
+  pg_catalog.set_config('enable_seqscan', 'off', true);
+
 -- CompletionSql.CLAIM[0]
 select
   pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
@@ -201,24 +216,6 @@ from
     fetch next 1 rows only
   ) as job;
 
--- CompletionSql.DELETE[0]: StoreSql.SET_READ_COMMITTED
--- CompletionSql.DELETE[1]
-select
-  pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697),
-  pg_catalog.set_config('durable.scopes', :scopes, true),
-  case
-    when pg_catalog.current_setting('idle_in_transaction_session_timeout') = '0' then pg_catalog.set_config('idle_in_transaction_session_timeout', '60000', true)
-  end,
-  pg_catalog.set_config(
-    'durable.callers_seqscan',
-    pg_catalog.current_setting('enable_seqscan'),
-    true
-  ),
-  pg_catalog.set_config('enable_seqscan', 'off', true);
-
--- CompletionSql.DELETE[2]: CompletionSql.LOCK_EVENTS
--- CompletionSql.DELETE[3]: CompletionSql.DELETED
-
 -- CompletionSql.DELETED
 delete from durable.completion_event
 where (ctid = any ((select coalesce(
@@ -235,6 +232,67 @@ returning
     ),
     true
   ) as seqscan;
+
+-- CompletionSql.DELETED_FOR_JOB
+delete from durable.completion_event
+where (
+  durable.completion_event.scope_key = :scope_key
+  and durable.completion_event.work_id = (
+    select durable.work.work_id
+    from durable.work
+    where (
+      durable.work.scope_key = :scope_key
+      and durable.work.work_id = cast(:work_id as uuid)
+      and pg_catalog.concat(
+        durable.work.final_state,
+        durable.work.revision,
+        cast(
+          cast(
+            pg_catalog.date_part(
+              'epoch',
+              pg_catalog.pg_postmaster_start_time()
+            )
+            as numeric
+          )
+          as varchar
+        )
+      ) = :version
+    )
+    for no key update skip locked
+  )
+  and durable.completion_event.revision <= :revision
+  and ((not (durable.completion_event.moved)) is true)
+  and (exists (select 1 as one
+  from durable.store
+  where (
+    durable.store.singleton
+    and durable.store.store_id = cast(:store_id as uuid)
+    and durable.store.active_epoch = cast(:epoch as uuid)
+    and durable.store.schema_version >= 1
+    and durable.store.min_writer_version <= 1
+    and durable.store.min_reader_version <= durable.store.min_writer_version
+    and durable.store.min_writer_version <= durable.store.schema_version
+  )))
+)
+returning
+  durable.completion_event.work_id,
+  pg_catalog.set_config(
+    'enable_seqscan',
+    coalesce(
+      pg_catalog.current_setting('durable.callers_seqscan', true),
+      ''
+    ),
+    true
+  ) as seqscan;
+
+-- CompletionSql.DELETE_FOR_BATCH[0]: StoreSql.SET_READ_COMMITTED
+-- CompletionSql.DELETE_FOR_BATCH[1]: CompletionSql.BEGIN_CALL[1]
+-- CompletionSql.DELETE_FOR_BATCH[2]: CompletionSql.LOCK_EVENTS
+-- CompletionSql.DELETE_FOR_BATCH[3]: CompletionSql.DELETED
+
+-- CompletionSql.DELETE_FOR_JOB[0]: StoreSql.SET_READ_COMMITTED
+-- CompletionSql.DELETE_FOR_JOB[1]: CompletionSql.BEGIN_CALL[1]
+-- CompletionSql.DELETE_FOR_JOB[2]: CompletionSql.DELETED_FOR_JOB
 
 -- CompletionSql.DUE
 with recursive

@@ -112,6 +112,7 @@ final class PlanWorkload {
   void run() throws SQLException {
     applicationCalls();
     attempts();
+    batchCallback();
     handoffs();
     evidence();
     unmatchedEvidence();
@@ -179,6 +180,17 @@ final class PlanWorkload {
     operator.failingCallCounts();
     operator.failingCalls(WorkFilter.all(), 1);
     operator.retryCalls(failing, AUDIT);
+  }
+
+  /** A batch of completion events is deleted by other statements than a single event. */
+  private void batchCallback() {
+    runDue();
+    queue.cancel(CHARGE, enqueue());
+    queue.cancel(CHARGE, enqueue());
+    ChargeExecutor executor = new ChargeExecutor(work -> PAID);
+    var definition =
+        WorkDefinition.of(CHARGE).execute(executor).onCompletionBatch((tx, jobs) -> {});
+    worker(Declarations.withReconciler(definition, executor)).runOnce(10, TIMEOUT);
   }
 
   private void handoffs() {
