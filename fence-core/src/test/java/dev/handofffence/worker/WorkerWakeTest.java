@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.GatedConnections;
 import dev.handofffence.fixture.Store;
@@ -42,6 +43,27 @@ class WorkerWakeTest {
       for (int i = 0; i < 3; i++) {
         WorkerFixture.untilIdle(store);
         WorkerFixture.untilSucceeded(store, store.enqueue(contract));
+      }
+      WorkerFixture.untilHealthy(worker);
+    }
+  }
+
+  /** The notified claim finds a job in the scope that it knows, and does not try the other. */
+  @Test
+  void oneNotificationForTwoScopes_runsBothJobs() throws SQLException {
+    Worker.Builder builder = store.worker(contract, WorkerFixture.succeeding());
+    try (Worker worker = WorkerFixture.hourlyPolling(builder).start();
+        Connection caller = store.database.runtime().getConnection()) {
+      caller.setAutoCommit(false);
+      WorkQueue queue = store.queue().in(caller);
+      for (int i = 0; i < 3; i++) {
+        WorkerFixture.untilIdle(store);
+        UUID known = queue.enqueue(Store.request(contract)).workId();
+        UUID other = queue.scope("new-" + i).enqueue(Store.request(contract)).workId();
+        caller.commit();
+
+        WorkerFixture.untilSucceeded(store, known);
+        WorkerFixture.untilSucceeded(store, other);
       }
       WorkerFixture.untilHealthy(worker);
     }
