@@ -251,6 +251,21 @@ final class FailureModesTest {
   }
 
   @Test
+  void sendBetweenTheFenceAndTheCommit_isDetected() {
+    assertMistake(
+        Mistake.SENT_BEFORE_CONFIRMATION,
+        "no fault was injected",
+        work ->
+            db.transactionResult(
+                tx -> {
+                  work.fence()
+                      .execute(tx, (callbackTx, token) -> true, work.cancellation())
+                      .orElseThrow();
+                  return succeeded(bank.call(work.providerKey()));
+                }));
+  }
+
+  @Test
   void sendWithoutHandoff_isDetected() {
     assertMistake(
         Mistake.SENT_WITHOUT_HANDOFF,
