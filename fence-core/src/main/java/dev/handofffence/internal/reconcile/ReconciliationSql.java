@@ -16,6 +16,7 @@ import static dev.handofffence.internal.store.ScopedSql.ROW_LIMIT;
 import static dev.handofffence.internal.store.ScopedSql.SCOPE_KEY;
 import static dev.handofffence.internal.store.ScopedSql.WORK_ID;
 import static dev.handofffence.internal.store.ScopedSql.isBoundJob;
+import static org.jooq.impl.DSL.and;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.greatest;
 import static org.jooq.impl.DSL.inline;
@@ -48,6 +49,8 @@ import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.store.TimeLimits;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Function;
 import org.jooq.CommonTableExpression;
@@ -257,16 +260,32 @@ final class ReconciliationSql {
     return select(entry.fields()).from(contracts, lateral(entry)).orderBy(column(entry, order));
   }
 
+  /** Locks the bound job's row if it meets the conditions, unless it is already locked. */
+  private static Table<?> tryLock(Table<?> row, Field<?> selected, Condition... conditions) {
+    return select(selected)
+        .from(row)
+        .where(isBoundJob(row))
+        .and(and(conditions))
+        .forNoKeyUpdate()
+        .skipLocked()
+        .asTable("locked");
+  }
+
+  /** Adds the columns that the claims of unfinished and finished jobs have in common. */
+  private static List<Field<?>> claimedColumns(Field<?>... own) {
+    List<Field<?>> columns = new ArrayList<>();
+    Collections.addAll(
+        columns, SCOPE.SCOPE_ID, CONTRACT.NAME, CONTRACT.VERSION, CONTRACT.PAYLOAD_FORMAT);
+    Collections.addAll(
+        columns, WORK.PAYLOAD, WORK.IDEMPOTENCY_KEY, WORK.PROVIDER_KEY, WORK.HEADERS);
+    Collections.addAll(columns, own);
+    columns.add(CLAIMED_AT);
+    return columns;
+  }
+
   private static Statement endLookup() {
     Dispatch row = DISPATCH.as("candidate");
-    Table<?> locked =
-        select(row.WORK_ID)
-            .from(row)
-            .where(isBoundJob(row))
-            .and(Conditions.isTrue(row.MOVED.eq(inline(false))))
-            .forNoKeyUpdate()
-            .skipLocked()
-            .asTable("locked");
+    Table<?> locked = tryLock(row, row.WORK_ID, Conditions.isTrue(row.MOVED.eq(inline(false))));
     return Statement.of(
         update(DISPATCH)
             .set(DISPATCH.LOOKUP_UNTIL, nullif(DISPATCH.LOOKUP_UNTIL, COUNTS_UNTIL))
@@ -278,14 +297,7 @@ final class ReconciliationSql {
 
   private static Statement endFollowUp() {
     Work row = WORK.as("candidate");
-    Table<?> locked =
-        select(row.WORK_ID)
-            .from(row)
-            .where(isBoundJob(row))
-            .and(row.LOOKUP_UNTIL.eq(COUNTS_UNTIL))
-            .forNoKeyUpdate()
-            .skipLocked()
-            .asTable("locked");
+    Table<?> locked = tryLock(row, row.WORK_ID, row.LOOKUP_UNTIL.eq(COUNTS_UNTIL));
     return Statement.of(
         update(WORK)
             .set(WORK.LOOKUP_UNTIL, inline((Instant) null, SQLDataType.INSTANT))
@@ -297,15 +309,12 @@ final class ReconciliationSql {
   private static Statement claimFollowUp() {
     Work row = WORK.as("candidate");
     Table<?> locked =
-        select(row.CONTRACT_KEY)
-            .from(row)
-            .where(isBoundJob(row))
-            .and(StoreSql.epochNo().isNotNull())
-            .and(Conditions.isTrue(row.FOLLOW_UP_AT.le(NOW)))
-            .and(IS_ADMITTED)
-            .forNoKeyUpdate()
-            .skipLocked()
-            .asTable("locked");
+        tryLock(
+            row,
+            row.CONTRACT_KEY,
+            StoreSql.epochNo().isNotNull(),
+            Conditions.isTrue(row.FOLLOW_UP_AT.le(NOW)),
+            IS_ADMITTED);
     Field<Double> backoff =
         least(Times.secondsBetween(WORK.FINISHED_AT, NOW), seconds(MAX_FOLLOW_UP_INTERVAL));
     Field<Integer> attempts =
@@ -321,22 +330,14 @@ final class ReconciliationSql {
             .and(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))
             .and(SCOPE.MOVED_AT.isNull())
             .returning(
-                SCOPE.SCOPE_ID,
-                CONTRACT.NAME,
-                CONTRACT.VERSION,
-                CONTRACT.PAYLOAD_FORMAT,
-                WORK.PAYLOAD,
-                WORK.IDEMPOTENCY_KEY,
-                WORK.PROVIDER_KEY,
-                WORK.HEADERS,
-                inline(null, DISPATCH.REFERENCE).as(DISPATCH.REFERENCE),
-                coalesce(attempts, inline(0)).as(DISPATCH.ATTEMPT),
-                inline((short) 1).as(DISPATCH.RECONCILE_COUNT),
-                WORK.LOOKUP_UNTIL,
-                WORK.EFFECT,
-                WORK.FINISHED_AT,
-                coalesce(WORK.FINAL_STATE.cast(STATE), inline("succeeded")).as(STATE),
-                CLAIMED_AT));
+                claimedColumns(
+                    inline(null, DISPATCH.REFERENCE).as(DISPATCH.REFERENCE),
+                    coalesce(attempts, inline(0)).as(DISPATCH.ATTEMPT),
+                    inline((short) 1).as(DISPATCH.RECONCILE_COUNT),
+                    WORK.LOOKUP_UNTIL,
+                    WORK.EFFECT,
+                    WORK.FINISHED_AT,
+                    coalesce(WORK.FINAL_STATE.cast(STATE), inline("succeeded")).as(STATE))));
   }
 
   private static Field<Double> seconds(Duration duration) {
@@ -346,16 +347,13 @@ final class ReconciliationSql {
   private static Statement claim() {
     Dispatch row = DISPATCH.as("candidate");
     Table<?> locked =
-        select(row.CONTRACT_KEY)
-            .from(row)
-            .where(isBoundJob(row))
-            .and(StoreSql.isOwnJob(row.MOVED))
-            .and(Conditions.isTrue(row.FAILOVER_NO.eq(ServerSql.FAILOVER_NO)))
-            .and(Conditions.isTrue(row.RECONCILE_AT.le(NOW))) // keeps the lookup on the primary key
-            .and(IS_ADMITTED)
-            .forNoKeyUpdate()
-            .skipLocked()
-            .asTable("locked");
+        tryLock(
+            row,
+            row.CONTRACT_KEY,
+            StoreSql.isOwnJob(row.MOVED),
+            Conditions.isTrue(row.FAILOVER_NO.eq(ServerSql.FAILOVER_NO)),
+            Conditions.isTrue(row.RECONCILE_AT.le(NOW)), // keeps the lookup on the primary key
+            IS_ADMITTED);
     return Statement.ofRows(
         update(DISPATCH)
             .set(
@@ -368,22 +366,14 @@ final class ReconciliationSql {
             .and(isBoundJob(WORK))
             .and(SCOPE.SCOPE_KEY.eq(SCOPE_KEY))
             .returning(
-                SCOPE.SCOPE_ID,
-                CONTRACT.NAME,
-                CONTRACT.VERSION,
-                CONTRACT.PAYLOAD_FORMAT,
-                WORK.PAYLOAD,
-                WORK.IDEMPOTENCY_KEY,
-                WORK.PROVIDER_KEY,
-                WORK.HEADERS,
-                DISPATCH.REFERENCE,
-                DISPATCH.ATTEMPT,
-                DISPATCH.RECONCILE_COUNT,
-                DISPATCH.REVISION,
-                DISPATCH.LOOKUP_UNTIL,
-                DISPATCH.EFFECT,
-                when(IS_PENDING, inline("pending")).otherwise(inline("suspended")).as(STATE),
-                CLAIMED_AT));
+                claimedColumns(
+                    DISPATCH.REFERENCE,
+                    DISPATCH.ATTEMPT,
+                    DISPATCH.RECONCILE_COUNT,
+                    DISPATCH.REVISION,
+                    DISPATCH.LOOKUP_UNTIL,
+                    DISPATCH.EFFECT,
+                    when(IS_PENDING, inline("pending")).otherwise(inline("suspended")).as(STATE))));
   }
 
   /**
