@@ -165,7 +165,7 @@ with
       durable.dispatch.leased_at,
       durable.dispatch.lease_expires_at,
       durable.dispatch.lease_owner,
-      durable.dispatch.resend_from,
+      durable.dispatch.has_outcome,
       durable.dispatch.effect
   ),
   granted as (
@@ -249,7 +249,7 @@ select
   leased.rank,
   leased.leased_at,
   leased.effect,
-  (leased.resend_from <= leased.leased_at) as is_resend,
+  leased.has_outcome,
   (select d from unnest(cast(
     :part_contract_key
     as bigint[]

@@ -102,13 +102,6 @@ final class ClaimSql {
 
   static final Field<Double> DUE_SECONDS = named("due_seconds", SQLDataType.DOUBLE);
   static final Field<Boolean> HAS_UNMATCHED = named("has_unmatched", SQLDataType.BOOLEAN);
-
-  /**
-   * Whether the attempt is the resend under the previous declaration. Null if the job has no resend
-   * ahead.
-   */
-  static final Field<Boolean> IS_RESEND = named("is_resend", SQLDataType.BOOLEAN);
-
   static final Field<Boolean> IS_ORDERED = named("is_ordered", SQLDataType.BOOLEAN);
   static final Field<Double> WAIT_SECONDS = named("wait_seconds", SQLDataType.DOUBLE);
   static final Field<Double> LEASE_SECONDS = named("lease_seconds", SQLDataType.DOUBLE);
@@ -231,7 +224,7 @@ final class ClaimSql {
                 leased(DISPATCH.RANK),
                 leased(DISPATCH.LEASED_AT),
                 leased(DISPATCH.EFFECT),
-                field(leased(DISPATCH.RESEND_FROM).le(leased(DISPATCH.LEASED_AT))).as(IS_RESEND),
+                leased(DISPATCH.HAS_OUTCOME),
                 destination().as(PERMIT.DESTINATION),
                 Times.seconds(leased(DISPATCH.DUE_AT)).as(DUE_SECONDS),
                 Times.secondsBetween(leased(DISPATCH.LEASED_AT), leased(DISPATCH.LEASE_EXPIRES_AT))
@@ -285,7 +278,7 @@ final class ClaimSql {
                     DISPATCH.LEASED_AT,
                     DISPATCH.LEASE_EXPIRES_AT,
                     DISPATCH.LEASE_OWNER,
-                    DISPATCH.RESEND_FROM,
+                    DISPATCH.HAS_OUTCOME,
                     DISPATCH.EFFECT));
   }
 

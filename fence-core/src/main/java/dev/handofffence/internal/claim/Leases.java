@@ -57,7 +57,6 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BinaryOperator;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -183,27 +182,29 @@ public final class Leases {
     commits.remember(results);
     server.observe(runtime, results);
     Rows claimed = results.of(ClaimSql.CLAIM);
-    Set<UUID> mayRepeat = mayRepeat(runtime, claimed);
+    Map<UUID, Job> jobs = readFacts(runtime, claimed);
     return new ClaimBatch(
-        claimed.map(row -> claimedWork(row, scopes, mayRepeat)),
+        claimed.map(row -> claimedWork(row, scopes, jobs)),
         results.of(ClaimSql.ALLOT).map(ClaimSql::allotment),
         isRescan ? ScanSql.entries(results) : 0);
   }
 
   /**
-   * Returns the ambiguous jobs that may send under the declaration in their new permits. A batch
-   * without ambiguous jobs needs no query.
+   * Reads the jobs whose facts must be judged under the declaration in their new permits. A batch
+   * without such jobs needs no query.
    */
-  private static Set<UUID> mayRepeat(Connection runtime, Rows claimed) throws SQLException {
-    List<JobKey> ambiguous =
+  private static Map<UUID, Job> readFacts(Connection runtime, Rows claimed) throws SQLException {
+    List<JobKey> keys =
         claimed.stream()
-            .filter(Leases::isAmbiguous)
+            .filter(Leases::needsFacts)
             .map(row -> JobKey.of(row.get(DISPATCH.SCOPE_KEY), row.get(DISPATCH.WORK_ID)))
             .toList();
-    return AnswerSql.jobs(runtime, ambiguous).values().stream()
-        .filter(job -> Answer.of(job).maySend())
-        .map(Job::id)
-        .collect(Collectors.toSet());
+    return AnswerSql.jobs(runtime, keys);
+  }
+
+  /** An outcome can be a lookup that has missed a request, even if the effect is "no". */
+  private static boolean needsFacts(Row claimed) {
+    return isAmbiguous(claimed) || claimed.get(DISPATCH.HAS_OUTCOME);
   }
 
   private static boolean isAmbiguous(Row claimed) {
@@ -291,7 +292,7 @@ public final class Leases {
     return scopes;
   }
 
-  private ClaimedWork claimedWork(Row row, Map<Long, String> scopes, Set<UUID> mayRepeat) {
+  private ClaimedWork claimedWork(Row row, Map<Long, String> scopes, Map<UUID, Job> jobs) {
     long scopeKey = row.get(DISPATCH.SCOPE_KEY);
     ContractRow stored = Objects.requireNonNull(contracts.find(row.get(DISPATCH.CONTRACT_KEY)));
     WorkContract<?, ?> own = declared.apply(stored.name());
@@ -302,7 +303,9 @@ public final class Leases {
             own.providerSafety(),
             own.idempotencyWindow().orElse(null),
             now);
-    boolean maySend = !isAmbiguous(row) || mayRepeat.contains(row.get(DISPATCH.WORK_ID));
+    Job job = jobs.get(row.get(DISPATCH.WORK_ID));
+    boolean maySend =
+        job == null ? !needsFacts(row) : !isAmbiguous(row) || Answer.of(job).maySend();
     return new ClaimedWork(
         new Claim(
             Objects.requireNonNull(scopes.get(scopeKey)),
@@ -321,14 +324,9 @@ public final class Leases {
         row.get(WORK.IDEMPOTENCY_KEY),
         Headers.of(row.get(WORK.HEADERS)),
         row.get(ClaimSql.IS_ORDERED),
-        isResend(row.get(ClaimSql.IS_RESEND), declaration),
+        job != null && job.isResend(declaration),
         declaration,
         maySend && !row.get(ClaimSql.HAS_UNMATCHED));
-  }
-
-  /** The key that was expected to cover the attempt does not if this worker declares none. */
-  private static boolean isResend(@Nullable Boolean wasExpected, Declaration declaration) {
-    return wasExpected != null && (wasExpected || !declaration.allowsRepeats());
   }
 
   /**

@@ -130,6 +130,10 @@ final class Guesses {
                         .noneMatch(guess -> hasAnswerBetween(attempt, guess.revision())));
   }
 
+  boolean isResend(Declaration attempt) {
+    return !hasResent() && !missedAttempts().stream().allMatch(each -> covers(attempt, each));
+  }
+
   /** Returns from when an attempt with the given declaration is the resend, if it can be. */
   Optional<Instant> resendFrom(Declaration attempt) {
     Instant from = Instant.MAX;

@@ -153,6 +153,11 @@ public final class Job {
     return ledger().isAccountedFor(reference);
   }
 
+  /** Whether a new attempt with this declaration is the resend (protocol section 7). */
+  public boolean isResend(Declaration attempt) {
+    return ledger().guesses.isResend(attempt);
+  }
+
   Instant now() {
     return context.now();
   }
