@@ -67,6 +67,7 @@ CREATE FUNCTION durable.tables_with(column_name text) RETURNS text[]
                  ORDER BY c.relname);
 
 -- A follow-up lookup needs the payload. If no worker has claimed it for a week, its reconciler has been removed.
+-- A person may then erase the job. Retention keeps it, because purging it would clear its alert.
 CREATE FUNCTION durable.awaits_follow_up(follow_up_at timestamptz) RETURNS boolean
     LANGUAGE sql STABLE
     RETURN (follow_up_at > pg_catalog.now() - interval '7 days') IS TRUE;
@@ -242,7 +243,7 @@ BEGIN
                                             OFFSET 0))
                                AND (w.finished_at >= cutoff) IS NOT TRUE
                                AND w.own_doubt IS NOT TRUE
-                               AND NOT durable.awaits_follow_up(w.follow_up_at)
+                               AND w.follow_up_at IS NULL
                                AND cutoff > (SELECT max(h.recorded_at) - durable.simulated_since(max(h.recorded_at))
                                              FROM durable.work_history h
                                              WHERE h.scope_key = scope AND h.work_id = w.work_id));
