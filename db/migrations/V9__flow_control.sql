@@ -71,7 +71,7 @@ COMMENT ON COLUMN durable.provider_state.concurrency IS
 COMMENT ON COLUMN durable.provider_state.tokens_used IS 'The tokens consumed and not yet refilled as of charged_at.';
 COMMENT ON COLUMN durable.provider_state.failed_jobs IS
     'The last 50 jobs that failed a send or were a probe. '
-    'If such a job fails again, the cause may be the job, so the circuit ignores the failure.';
+    'If such a job fails again, the cause may be the job, so the circuit counts only its resend.';
 COMMENT ON COLUMN durable.provider_state.kept_until IS
     'Until this time, claims leave one place under the concurrency limit to a waiting lookup.';
 COMMENT ON COLUMN durable.provider_state.open_until IS
@@ -853,7 +853,7 @@ DECLARE
     p       durable.provider;
     account bigint;
 BEGIN
-    IF NOT kinds && '{failed,failed_unrepeatable,throttled}' THEN
+    IF NOT kinds && '{failed,failed_unrepeatable,failed_resend,throttled}' THEN
         PERFORM FROM durable.provider_state WHERE scope_key = ANY (scopes || 0::bigint) AND failures > 0;
         IF NOT FOUND THEN
             RETURN;
@@ -865,7 +865,7 @@ BEGIN
                  WITH ORDINALITY AS g (scope, id, generation, kind, micros, n),
              LATERAL (SELECT coalesce((SELECT a.granted_at
                                        FROM durable.permit a
-                                       WHERE g.kind = 'failed_unrepeatable' AND a.scope_key = g.scope
+                                       WHERE g.kind IN ('failed_unrepeatable', 'failed_resend') AND a.scope_key = g.scope
                                          AND a.work_id = g.id AND a.lease_generation = g.generation),
                                       d.leased_at) AS leased_at,
                              d.probe, coalesce(m.provider, c.name) AS provider, x.failure_threshold
@@ -875,7 +875,7 @@ BEGIN
                                LEFT JOIN durable.provider x USING (provider)
                       WHERE d.scope_key = g.scope AND d.work_id = g.id
                         AND (d.state = 'leased' AND d.lease_generation = g.generation
-                            OR g.kind = 'failed_unrepeatable') IS TRUE
+                            OR g.kind IN ('failed_unrepeatable', 'failed_resend')) IS TRUE
                       OFFSET 0) j
         WHERE CASE WHEN g.kind IN ('not_sent', 'failed_before_send') THEN j.probe
                    WHEN g.kind = 'failed' THEN j.failure_threshold > 0
@@ -892,6 +892,11 @@ BEGIN
             SELECT * INTO p FROM durable.provider WHERE provider = r.provider;
             CONTINUE WHEN NOT FOUND; -- the contract has just moved to another provider
             account := CASE WHEN p.account_per_scope THEN r.scope ELSE 0 END;
+            IF r.kind = 'failed_resend' THEN
+                -- A job has only one resend, so counting it does not let a bad job keep the circuit open.
+                UPDATE durable.provider_state SET failed_jobs = array_remove(failed_jobs, r.id)
+                WHERE scope_key IN (0, r.scope) AND provider = r.provider AND open_until IS NULL;
+            END IF;
             IF r.kind = 'throttled' THEN
                 INSERT INTO durable.provider_state AS s (scope_key, provider, held_until)
                 VALUES (account, r.provider,
