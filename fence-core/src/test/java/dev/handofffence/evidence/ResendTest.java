@@ -2,6 +2,7 @@ package dev.handofffence.evidence;
 
 import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
+import static dev.handofffence.WorkState.LEASED;
 import static dev.handofffence.WorkState.PENDING;
 import static dev.handofffence.WorkState.READY;
 import static dev.handofffence.WorkState.SUCCEEDED;
@@ -25,9 +26,11 @@ import dev.handofffence.Evidence;
 import dev.handofffence.Limit;
 import dev.handofffence.Problem;
 import dev.handofffence.Provider;
+import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.Work;
 import dev.handofffence.WorkExit;
+import dev.handofffence.WorkState;
 import dev.handofffence.evidence.Bank.Reply;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.SuspendReason;
@@ -40,6 +43,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -319,9 +323,18 @@ class ResendTest {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void requestThatTheKeyNoLongerCovers_isLookedUpFirst(boolean dropsKeys) {
-    shop.deploy(PROVIDER_KEYED);
+  @CsvSource({
+    "PROVIDER_KEYED, PROVIDER_KEYED,         ,     P2D",
+    "PROVIDER_KEYED, PROVIDER_KEYED,         PT2H, PT3H",
+    "PROVIDER_KEYED, PROVIDER_KEYED,         P7D,  P2D",
+    "PROVIDER_KEYED, RECONCILE_BEFORE_RETRY, ,     PT1M",
+    "PROVIDER_KEYED, IDEMPOTENT,             ,     PT1M",
+    "IDEMPOTENT,     RECONCILE_BEFORE_RETRY, ,     PT1M",
+    "IDEMPOTENT,     PROVIDER_KEYED,         ,     PT1M"
+  })
+  void requestThatIsNoLongerSafeToRepeat_isLookedUpFirst(
+      ProviderSafety before, ProviderSafety after, @Nullable Duration newWindow, Duration wait) {
+    shop.deploy(before);
     shop.enqueue(ORDER);
     shop.run(
         work ->
@@ -335,9 +348,12 @@ class ResendTest {
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.NO);
 
     isQueueing = false;
-    shop.deploy(dropsKeys ? RECONCILE_BEFORE_RETRY : PROVIDER_KEYED);
-    run(1, dropsKeys ? ofMinutes(1) : ofDays(2));
+    var release = Shop.contract(after);
+    shop.deploy(newWindow == null ? release : release.idempotencyWindow(newWindow));
+    lookups.clear();
+    run(1, wait);
 
+    assertThat(lookups).extracting(Work::state).containsExactly(LEASED);
     assertThat(shop.bank.charges(ORDER)).isOne();
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
   }
@@ -436,6 +452,34 @@ class ResendTest {
     shop.run();
     purgeAfter(ofHours(2));
     assertThat(shop.work(ORDER).isPurged()).isTrue();
+  }
+
+  @Test
+  void followUpThatNoWorkerMakes_isReportedUntilAPersonErasesTheJob() {
+    permitResend(TIME_OUT);
+    shop.run();
+
+    purgeAfter(ofDays(30));
+    assertThat(shop.store.operator().failingCalls(WorkFilter.all(), 10)).hasSize(1);
+
+    shop.store.workStore().eraseWork(Store.SCOPE, Shop.CONTRACT, ORDER, Payment.AUDIT);
+    assertThat(shop.store.operator().failingCalls(WorkFilter.all(), 10)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"TIME_OUT, READY", "UNAVAILABLE, SUCCEEDED"})
+  void resends_reopenTheCircuitOnlyIfTheyAreSpent(Reply resend, WorkState nextJob) {
+    IntStream.range(0, 5).forEach(i -> shop.enqueue("order-" + i, TIME_OUT, resend));
+    shop.run();
+    shop.advance(ofMinutes(1));
+    shop.attempt("probe");
+    assertThat(shop.state("probe")).isEqualTo(SUCCEEDED);
+    shop.runLater();
+    shop.run();
+
+    shop.attempt(ORDER);
+
+    assertThat(shop.state(ORDER)).isEqualTo(nextJob);
   }
 
   @ParameterizedTest
