@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.handofffence.fixture.Application;
+import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.GatedConnections;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.worker.Worker;
@@ -12,6 +14,7 @@ import java.sql.Connection;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -21,6 +24,7 @@ import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
@@ -150,6 +154,42 @@ class DelayedSendTest {
                             return sent;
                           }
                         }));
+
+    assertThat(STORE.state(job)).isEqualTo("succeeded");
+  }
+
+  @Test
+  @Tag("nightly") // the renewal is due after six seconds
+  void sendThatAwaitsTheStore_doesNotDelayLeaseRenewals() throws InterruptedException {
+    CountDownLatch asking = new CountDownLatch(1);
+    var pool =
+        new GatedConnections(
+            STORE.runtime(),
+            thread -> {
+              if (thread.contains("recheck")) {
+                asking.countDown();
+              }
+              return asking.getCount() == 0; // from then on, the pool is exhausted for everyone
+            });
+    pool.hold();
+    var renewed = contract.leaseDuration(Duration.ofSeconds(15));
+    UUID job = queue.enqueueAndCommit(Store.request(renewed)).workId();
+    var definition =
+        Application.definition(
+            renewed, work -> execute(work, Delay.IN_THE_CLIENT, DelayedSendTest::pause));
+
+    var worker = Background.run(() -> STORE.builder(pool).register(definition).runOnce(1, AN_HOUR));
+    try {
+      asking.await();
+      String expiry = STORE.dispatch(job, "lease_expires_at");
+      await("a renewal")
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> !expiry.equals(STORE.dispatch(job, "lease_expires_at")));
+      assertThat(requests).hasValue(0);
+    } finally {
+      pool.open();
+      worker.join();
+    }
 
     assertThat(STORE.state(job)).isEqualTo("succeeded");
   }

@@ -8,6 +8,7 @@ import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
 
 import dev.handofffence.CancellationSource;
 import dev.handofffence.Effect;
@@ -254,7 +255,8 @@ class HttpClientsTest {
     bank.transferred.acquire(5);
 
     keys.forEach(key -> queue.cancel(contract, key));
-    Thread.sleep(110); // a send that is prompt does not ask the store
+    // A send that is prompt does not ask the store.
+    await().pollDelay(Duration.ofMillis(110)).until(() -> true);
     bank.closeConnections();
     running.join();
 
