@@ -865,8 +865,9 @@ BEGIN
                  WITH ORDINALITY AS g (scope, id, generation, kind, micros, n),
              LATERAL (SELECT coalesce((SELECT a.granted_at
                                        FROM durable.permit a
-                                       WHERE g.kind IN ('failed_unrepeatable', 'failed_resend') AND a.scope_key = g.scope
-                                         AND a.work_id = g.id AND a.lease_generation = g.generation),
+                                       WHERE g.kind IN ('failed_unrepeatable', 'failed_resend')
+                                         AND a.scope_key = g.scope AND a.work_id = g.id
+                                         AND a.lease_generation = g.generation),
                                       d.leased_at) AS leased_at,
                              d.probe, coalesce(m.provider, c.name) AS provider, x.failure_threshold
                       FROM durable.dispatch d
