@@ -14,7 +14,7 @@
   <description>A PostgreSQL job queue with a transactional check before each external effect, including its schema migrations.</description>
 
   <properties>
-    <forkCount>3</forkCount><!-- most modules wait for this one, and its tests often wait for a lock or a poll -->
+    <forkCount>4</forkCount><!-- most modules wait for this one, and its tests often wait for a lock or a poll -->
     <maven.deploy.skip>false</maven.deploy.skip>
     <flatten.mode>ossrh</flatten.mode>
     <jacoco.version>0.8.15</jacoco.version>

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -62,10 +63,26 @@ class FastPathTest {
   }
 
   @ParameterizedTest
-  @MethodSource("contracts")
+  @CsvSource({
+    "PROVIDER_KEYED, DECLARED",
+    "RECONCILE_BEFORE_RETRY, UNKNOWN",
+    "MANUAL_RESOLUTION, NONE"
+  })
   @Tag("slow")
   void success_leavesTheSameRowsOnBothPaths(ProviderSafety safety, Callback callback)
       throws SQLException {
+    comparePaths(safety, callback);
+  }
+
+  @ParameterizedTest
+  @MethodSource("contracts")
+  @Tag("nightly")
+  void success_leavesTheSameRowsForEveryKindOfContract(ProviderSafety safety, Callback callback)
+      throws SQLException {
+    comparePaths(safety, callback);
+  }
+
+  private void comparePaths(ProviderSafety safety, Callback callback) throws SQLException {
     WorkContract<String, String> contract = Store.testContract(safety);
     if (callback != Callback.UNKNOWN) {
       store.database.execute(

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.TestMethodOrder;
  * <p>The tests share and modify the jobs that {@link Incident} creates, so the order of the tests
  * matters.
  */
-@Tag("slow")
+@Tag("nightly")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class OnCallInBrowserTest {
 

@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Kills or freezes a worker process at each point of a payment. The provider has no idempotency
  * keys, no operator helps, and the provider's ledger is the judge.
  */
-@Tag("slow")
+@Tag("nightly")
 @Timeout(600)
 @DisabledOnOs(OS.WINDOWS)
 class StoppedWorkerTest {

@@ -128,6 +128,7 @@ class ActuatorTest {
   }
 
   @Test
+  @Tag("nightly")
   void providerOutage_isReportedUntilRecovery() {
     Orders orders = application.getBean(Orders.class);
     Bank bank = application.getBean(Bank.class);
