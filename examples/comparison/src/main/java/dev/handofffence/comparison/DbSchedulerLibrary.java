@@ -76,13 +76,14 @@ public final class DbSchedulerLibrary extends Library {
       return false;
     }
     if (wasAttempted(tx, id)) {
+      // A lease is longer than the send limit plus the provider's stated lag.
       String expire =
           "DELETE FROM charge_attempt WHERE payment = ? AND started_at < now() - ?::interval";
       if (tx.execute(expire, id, LEASE.toString()) == 0) {
         throw new IllegalStateException("An earlier attempt may still send; retry");
       }
     }
-    if (shop.provider().lookup(id).isPresent()) {
+    if (!shop.provider().lookup(id).isEmpty()) {
       Shop.markPaid(tx, id);
       return false;
     }

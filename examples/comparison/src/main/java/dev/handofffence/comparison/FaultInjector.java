@@ -51,7 +51,7 @@ final class FaultInjector {
       }
       change.run();
       released.completeOnTimeout(true, pause().toMillis(), TimeUnit.MILLISECONDS).join();
-      return scenario.fault() != Fault.TIMEOUT && scenario.fault() != Fault.OUTAGE;
+      return !scenario.fault().failsRequest();
     }
     return true;
   }

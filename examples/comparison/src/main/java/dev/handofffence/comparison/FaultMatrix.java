@@ -30,8 +30,13 @@ public final class FaultMatrix {
           Scenario.of(Fault.FREEZE, Point.AFTER_CHECK).with(Change.CUSTOMER_WITHDRAWS),
           Scenario.of(Fault.FREEZE, Point.IN_CONNECT).with(Change.CUSTOMER_WITHDRAWS),
           Scenario.of(Fault.FREEZE, Point.BEFORE_WRITE).with(Change.CUSTOMER_WITHDRAWS),
+          Scenario.of(Fault.DISCONNECT, Point.BEFORE_WRITE).with(Change.CUSTOMER_WITHDRAWS),
           Scenario.of(Fault.STALL, Point.AFTER_CHECK).with(Change.CUSTOMER_WITHDRAWS),
+          Scenario.of(Fault.STALL, Point.IN_CONNECT).with(Change.CUSTOMER_WITHDRAWS),
+          Scenario.of(Fault.STALL, Point.BEFORE_WRITE).with(Change.CUSTOMER_WITHDRAWS),
+          Scenario.of(Fault.STALL, Point.AT_PROVIDER).with(Change.CUSTOMER_WITHDRAWS),
           Scenario.of(Fault.LONG_STALL, Point.IN_CONNECT).with(Change.CUSTOMER_WITHDRAWS),
+          Scenario.of(Fault.LONG_LAG, Point.AFTER_SEND).with(Change.CUSTOMER_WITHDRAWS),
           Scenario.of(Fault.STALL, Point.BEFORE_CHECK).with(Change.TENANT_DISABLED),
           Scenario.of(Fault.FREEZE, Point.AFTER_CHECK).with(Change.TENANT_DISABLED),
           Scenario.of(Fault.KILL, Point.AFTER_SEND).with(Change.TENANT_DISABLED),
@@ -40,6 +45,8 @@ public final class FaultMatrix {
           Scenario.of(Fault.STALL, Point.AFTER_SEND).with(Change.CANCELED),
           Scenario.of(Fault.TIMEOUT, Point.AFTER_SEND).with(Change.CANCELED),
           Scenario.of(Fault.TIMEOUT, Point.AFTER_SEND),
+          Scenario.of(Fault.LAG, Point.AFTER_SEND),
+          Scenario.of(Fault.LONG_LAG, Point.AFTER_SEND),
           Scenario.of(Fault.KILL, Point.BEFORE_CHECK),
           Scenario.of(Fault.KILL, Point.AFTER_CHECK),
           Scenario.of(Fault.KILL, Point.BEFORE_WRITE),
@@ -135,23 +142,26 @@ public final class FaultMatrix {
     for (Scenario row : ROWS) {
       table.append(line(row.label(), columns.stream().map(column -> cell(column, row))));
     }
-    table.append(line("**Wrong**", columns.stream().map(column -> count(column, Result::isWrong))));
     table.append(
         line(
-            "**Need an operator**",
-            columns.stream().map(column -> count(column, FaultMatrix::needsOperator))));
+            "**Wrong**" + outOf(all),
+            columns.stream().map(column -> count(column, all, Result::isWrong))));
+    table.append(
+        line(
+            "**Need an operator**" + outOf(all),
+            columns.stream().map(column -> count(column, all, FaultMatrix::needsOperator))));
     return table.toString();
   }
 
   /** Counts the results that meet a condition, with one row for each style. */
   private static String totals(
       String heading, Predicate<Result> condition, List<Library> libraries, List<Result> results) {
-    StringBuilder table = header(heading, "Job", libraries);
+    StringBuilder table = header(heading + outOf(libraries), "Job", libraries);
     for (Style style : Style.values()) {
       Stream<String> cells =
           libraries.stream()
               .map(library -> column(library, style, results))
-              .map(column -> column.isEmpty() ? "-" : count(column, condition));
+              .map(column -> column.isEmpty() ? "-" : count(column, libraries, condition));
       table.append(line(style.heading, cells));
     }
     return table.toString();
@@ -183,14 +193,24 @@ public final class FaultMatrix {
     return cells.isEmpty() ? "-" : String.join(" / ", cells);
   }
 
-  private static String count(List<Result> column, Predicate<Result> condition) {
+  /** Totals are comparable only over the faults that every library runs. */
+  private static boolean isCounted(Scenario row, List<Library> all) {
+    return all.stream().allMatch(library -> library.supports(row.change()));
+  }
+
+  private static String outOf(List<Library> all) {
+    return ", out of " + ROWS.stream().filter(row -> isCounted(row, all)).count();
+  }
+
+  private static String count(List<Result> column, List<Library> all, Predicate<Result> condition) {
     Map<Boolean, Long> byKeys =
         column.stream()
+            .filter(result -> isCounted(result.payment().scenario(), all))
             .filter(condition)
             .collect(
                 Collectors.partitioningBy(
                     result -> result.payment().scenario().honorsKeys(), Collectors.counting()));
-    return "%s / %s of %s".formatted(byKeys.get(false), byKeys.get(true), column.size() / 2);
+    return byKeys.get(false) + " / " + byKeys.get(true);
   }
 
   private static String line(String label, Stream<String> cells) {

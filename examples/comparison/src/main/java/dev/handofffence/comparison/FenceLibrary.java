@@ -95,8 +95,8 @@ public final class FenceLibrary extends Library {
               key -> {
                 SendCheck check = SendCheck.current();
                 check.begin(); // this provider acts only on the body, which follows the check
-                return WorkExit.succeeded(
-                    shop.provider().charge(id, key.toString(), check::verify));
+                String charge = shop.provider().charge(id, key.toString(), check::verify);
+                return WorkExit.succeeded(charge, charge);
               });
     }
 
@@ -116,18 +116,15 @@ public final class FenceLibrary extends Library {
 
     @Override
     public Evidence<String> reconcile(Work<Integer, String> job, CancellationToken cancellation) {
-      return shop.provider()
-          .lookup(job.payload())
-          .map(Evidence::applied)
-          .orElseGet(Evidence::notFound);
+      return Evidence.allOf(
+          shop.provider().lookup(job.payload()).stream()
+              .map(charge -> Evidence.applied(charge).reference(charge))
+              .toList());
     }
 
     @Override
     WorkDefinition<Integer, String> definition() {
-      return super.definition()
-          .reconcile(
-              LookupDelay.atMost(Duration.ofSeconds(1)),
-              this); // this provider lists a charge at once
+      return super.definition().reconcile(LookupDelay.atMost(STATED_LAG), this);
     }
   }
 
@@ -207,7 +204,11 @@ public final class FenceLibrary extends Library {
       String unpaid = "SELECT 1 FROM payment WHERE id = ? AND status = 'UNPAID'";
       boolean awaitsCallback =
           job.effect() == Effect.YES && shop.db().fetch(unpaid, payment.id()).isNotEmpty();
-      return awaitsCallback ? State.RUNNING : State.ENDED;
+      // If the lookup lags, only the follow-up lookup after a resend can reveal a second charge.
+      String followUp = "SELECT 1 FROM durable.due_follow_up WHERE work_id = ?";
+      boolean awaitsFollowUp =
+          payment.scenario().fault().lags() && shop.db().fetch(followUp, job.workId()).isNotEmpty();
+      return awaitsCallback || awaitsFollowUp ? State.RUNNING : State.ENDED;
     }
     var view = operator.list(WorkFilter.byKey(payment.key()), 1).get(0);
     boolean awaitsReconciler =

@@ -17,6 +17,9 @@ public abstract class Library {
   /** How long an authorization permits a send, in every implementation that checks it. */
   public static final Duration SEND_LIMIT = LEASE.dividedBy(2);
 
+  /** The longest time that a provider with a lagging lookup claims to need to list a charge. */
+  static final Duration STATED_LAG = Duration.ofSeconds(Long.getLong("comparison.lag", 1));
+
   /** What the library shows for a job. */
   public enum State {
     RUNNING,

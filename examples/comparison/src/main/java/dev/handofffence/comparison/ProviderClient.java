@@ -6,7 +6,7 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.HttpURLConnection;
 import java.net.URI;
-import java.util.Optional;
+import java.util.List;
 
 /**
  * The HTTP client that worker processes use to call {@link ProviderServer}. The client requests
@@ -15,6 +15,8 @@ import java.util.Optional;
  * @param url the address of the server
  */
 public record ProviderClient(String url) {
+
+  static final String ANSWER_HEADER = "Answer";
 
   /** The provider has certainly not charged, so the request may be repeated. */
   static final class NotChargedException extends RuntimeException {
@@ -26,24 +28,30 @@ public record ProviderClient(String url) {
   }
 
   /**
-   * Charges the card.
+   * Charges the card, and returns the charge's reference.
    *
    * @param lastCheck runs after connecting, and throws to prevent the request
    */
   String charge(int payment, String key, LastCheck lastCheck) {
     reportPoint(payment, Point.IN_CONNECT);
-    post(
-        payment,
-        "charge/" + key,
-        () -> {
-          lastCheck.verify();
-          reportPoint(payment, Point.BEFORE_WRITE);
-        });
-    return reference(payment);
+    return post(
+            payment,
+            "charge/" + key,
+            () -> {
+              lastCheck.verify();
+              reportPoint(payment, Point.BEFORE_WRITE);
+            })
+        .get(0);
   }
 
-  public Optional<String> lookup(int payment) {
-    return post(payment, "lookup") ? Optional.of(reference(payment)) : Optional.empty();
+  /** Returns the references of the charges that the provider lists for a payment. */
+  public List<String> lookup(int payment) {
+    return post(payment, "lookup");
+  }
+
+  /** Returns whether this payment's provider says that its lookup lags. */
+  boolean statesLag(int payment) {
+    return Boolean.parseBoolean(post(payment, "lags").get(0));
   }
 
   /**
@@ -62,19 +70,15 @@ public record ProviderClient(String url) {
     post(payment, "finished");
   }
 
-  private static String reference(int payment) {
-    return "ch_" + payment;
-  }
-
-  private boolean post(int payment, String path) {
+  private List<String> post(int payment, String path) {
     return post(payment, path, () -> {});
   }
 
   /**
-   * Sends a POST request. Returns true for HTTP 200 and false for 404, and throws for any other
+   * Sends a POST request. Returns the values of the answer for HTTP 200, and throws for any other
    * status.
    */
-  private boolean post(int payment, String path, LastCheck beforeWrite) {
+  private List<String> post(int payment, String path, LastCheck beforeWrite) {
     URI uri =
         URI.create("%s/%s/%s/%s".formatted(url, ProcessHandle.current().pid(), payment, path));
     try {
@@ -83,21 +87,23 @@ public record ProviderClient(String url) {
       request.setDoOutput(true);
       request.setFixedLengthStreamingMode(1); // streaming disables the JDK's silent retry
       int status;
+      List<String> answer;
       try {
         OutputStream body = request.getOutputStream();
         beforeWrite.verify();
         body.write('\n');
         body.close();
         status = request.getResponseCode();
+        answer = request.getHeaderFields().getOrDefault(ANSWER_HEADER, List.of());
       } finally {
         request.disconnect();
       }
       if (status == 503) {
         throw new NotChargedException("HTTP 503 for " + path);
-      } else if (status != 200 && status != 404) {
+      } else if (status != 200) {
         throw new IOException("HTTP " + status + " for " + path);
       }
-      return status == 200;
+      return answer;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

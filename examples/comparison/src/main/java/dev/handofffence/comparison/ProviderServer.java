@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -22,6 +23,8 @@ import java.util.function.Consumer;
  */
 final class ProviderServer implements AutoCloseable {
 
+  private record Charge(String reference, long listedAtNanos) {}
+
   /** A payment with its charges, its fault injector and the result of its last handoff. */
   static final class TrackedPayment {
     final Payment payment;
@@ -29,29 +32,45 @@ final class ProviderServer implements AutoCloseable {
     volatile String decision = "";
     volatile boolean isRevoked;
     volatile boolean isChargedLate;
-    private final List<String> chargedKeys = new ArrayList<>();
+    private final List<Charge> charges = new ArrayList<>();
+    private final Map<String, Charge> chargesByKey = new HashMap<>();
 
     private TrackedPayment(Payment payment, Consumer<TrackedPayment> change) {
       this.payment = payment;
       this.injector = new FaultInjector(payment.scenario(), () -> change.accept(this));
     }
 
-    private synchronized void charge(String key) {
-      if (!payment.scenario().honorsKeys() || !chargedKeys.contains(key)) {
-        chargedKeys.add(key);
-        if (isRevoked) {
-          isChargedLate = true;
-        }
+    private synchronized Charge charge(String key) {
+      return payment.scenario().honorsKeys()
+          ? chargesByKey.computeIfAbsent(key, unused -> newCharge())
+          : newCharge();
+    }
+
+    private Charge newCharge() {
+      Charge charge =
+          new Charge(
+              "ch_" + payment.id() + "_" + charges.size(),
+              System.nanoTime() + payment.scenario().fault().lag().toNanos());
+      charges.add(charge);
+      if (isRevoked) {
+        isChargedLate = true;
       }
+      return charge;
+    }
+
+    private synchronized List<Charge> listedCharges() {
+      return charges.stream()
+          .filter(each -> System.nanoTime() - each.listedAtNanos() >= 0)
+          .toList();
     }
 
     /** Simulates the expiry of the idempotency keys. The number of charges stays the same. */
     synchronized void forgetKeys() {
-      chargedKeys.replaceAll(key -> "expired");
+      chargesByKey.clear();
     }
 
     synchronized int charges() {
-      return chargedKeys.size();
+      return charges.size();
     }
   }
 
@@ -87,10 +106,13 @@ final class ProviderServer implements AutoCloseable {
       long process = Long.parseLong(path[1]);
       TrackedPayment tracked = Objects.requireNonNull(payments.get(Integer.valueOf(path[2])));
       exchange.getRequestBody().readAllBytes(); // throws if the client abandons the request
+      Consumer<String> answer =
+          value -> exchange.getResponseHeaders().add(ProviderClient.ANSWER_HEADER, value);
       int status = 200;
       switch (path[3]) {
-        case "charge" -> status = charge(tracked, path[4], process);
-        case "lookup" -> status = tracked.charges() > 0 ? 200 : 404;
+        case "charge" -> status = charge(tracked, path[4], process, answer);
+        case "lookup" -> tracked.listedCharges().forEach(each -> answer.accept(each.reference()));
+        case "lags" -> answer.accept(Boolean.toString(tracked.payment.scenario().fault().lags()));
         case "reach" -> tracked.injector.reach(Point.valueOf(path[4]), process);
         case "decided" -> tracked.decision = path[4];
         case "finished" -> tracked.injector.attemptFinished(process);
@@ -102,11 +124,12 @@ final class ProviderServer implements AutoCloseable {
     }
   }
 
-  private static int charge(TrackedPayment tracked, String key, long process) {
+  private static int charge(
+      TrackedPayment tracked, String key, long process, Consumer<String> answer) {
     if (!tracked.injector.reach(Point.AT_PROVIDER, process)) {
       return 503;
     }
-    tracked.charge(key);
+    answer.accept(tracked.charge(key).reference());
     return tracked.injector.reach(Point.AFTER_SEND, process) ? 200 : 504;
   }
 

@@ -1,5 +1,6 @@
 package dev.handofffence.comparison;
 
+import java.time.Duration;
 import java.util.Locale;
 
 /**
@@ -29,6 +30,10 @@ public record Scenario(Fault fault, Point point, Change change, boolean honorsKe
     OUTAGE,
     /** The request to the provider fails with HTTP 504. */
     TIMEOUT,
+    /** A timeout at a provider whose lookup lags by {@link Library#STATED_LAG}. */
+    LAG,
+    /** Like {@link #LAG}, but the lookup lags by three leases, which is longer than stated. */
+    LONG_LAG,
     /**
      * The worker process is stopped with SIGSTOP. It is resumed after another worker has processed
      * the job, or has waited four lease durations for the frozen one.
@@ -41,6 +46,23 @@ public record Scenario(Fault fault, Point point, Change change, boolean honorsKe
 
     boolean stopsProcess() {
       return this == FREEZE || this == DISCONNECT || this == KILL;
+    }
+
+    boolean failsRequest() {
+      return this == OUTAGE || this == TIMEOUT || lags();
+    }
+
+    boolean lags() {
+      return !lag().isZero();
+    }
+
+    /** Returns how long a charge is missing from the provider's lookup. */
+    Duration lag() {
+      return switch (this) {
+        case LAG -> Library.STATED_LAG;
+        case LONG_LAG -> Library.LEASE.multipliedBy(3);
+        default -> Duration.ZERO;
+      };
     }
   }
 

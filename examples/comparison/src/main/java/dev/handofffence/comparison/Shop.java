@@ -58,6 +58,7 @@ public record Shop(HikariDataSource pool, ProviderClient provider) {
 
   /** Implements {@link Style#LOOKUP} as one step, which is safe to repeat. */
   public void lookUpAndPay(int id) {
+    awaitStatedLag(id);
     LastCheck lastCheck = startSendLimit();
     if (provider.lookup(id).isEmpty()) {
       if (!authorize(id)) {
@@ -66,6 +67,18 @@ public record Shop(HikariDataSource pool, ProviderClient provider) {
       charge(id, lastCheck);
     }
     markPaid(db(), id);
+  }
+
+  /** If the provider says that its lookup lags, waits until earlier charges should be listed. */
+  public void awaitStatedLag(int id) {
+    if (provider.statesLag(id)) {
+      try {
+        Thread.sleep(Library.STATED_LAG.toMillis());
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw new IllegalStateException("Interrupted before the lookup", e);
+      }
+    }
   }
 
   /** Returns a check that throws once {@link Library#SEND_LIMIT} has passed. */

@@ -19,6 +19,7 @@ public final class Main {
    */
   public static void main(String[] args) {
     System.setProperty("comparison.lease", "20"); // the shortest that JobRunr allows
+    System.setProperty("comparison.lag", "5");
     try {
       TemporalLibrary.startServer();
       // Temporal comes last, because its activities time out while they wait for the fault.
@@ -29,7 +30,8 @@ public final class Main {
                   FenceLibrary.class,
                   DbSchedulerLibrary.class,
                   JobRunrLibrary.class,
-                  OutboxLibrary.class,
+                  OutboxLibrary.WithoutTimeout.class,
+                  OutboxLibrary.WithTimeout.class,
                   DbosLibrary.class,
                   TemporalLibrary.class)));
     } catch (IOException | RuntimeException e) {

@@ -1,8 +1,8 @@
 package dev.handofffence.peers;
 
+import com.gruelbox.transactionoutbox.DefaultPersistor;
 import com.gruelbox.transactionoutbox.Dialect;
 import com.gruelbox.transactionoutbox.Instantiator;
-import com.gruelbox.transactionoutbox.Persistor;
 import com.gruelbox.transactionoutbox.Submitter;
 import com.gruelbox.transactionoutbox.ThreadLocalContextTransactionManager;
 import com.gruelbox.transactionoutbox.Transaction;
@@ -28,7 +28,21 @@ import org.slf4j.LoggerFactory;
  * The payment job on transaction-outbox. A task runs in a transaction that has locked the task's
  * row, so it also holds the authorization's locks while it calls the provider.
  */
-public final class OutboxLibrary extends Library {
+public abstract class OutboxLibrary extends Library {
+
+  /** PostgreSQL's default: a frozen worker keeps its locks for as long as it is connected. */
+  public static final class WithoutTimeout extends OutboxLibrary {
+    public WithoutTimeout(Shop shop) {
+      super(shop, "outbox_without_timeout", Duration.ZERO);
+    }
+  }
+
+  /** The server ends a transaction that is idle for three leases. A freeze lasts for four. */
+  public static final class WithTimeout extends OutboxLibrary {
+    public WithTimeout(Shop shop) {
+      super(shop, "outbox_with_timeout", LEASE.multipliedBy(3));
+    }
+  }
 
   /** The task that the outbox stores. */
   public interface Payments {
@@ -42,11 +56,15 @@ public final class OutboxLibrary extends Library {
       DSLContext tx =
           DSL.using(
               transactions.requireTransactionReturns(Transaction::connection), SQLDialect.POSTGRES);
+      tx.execute("SET LOCAL idle_in_transaction_session_timeout = " + idleTimeout.toMillis());
       shop.run(
           id,
           () -> {
+            if (looksUp) {
+              shop.awaitStatedLag(id);
+            }
             LastCheck lastCheck = looksUp ? Shop.startSendLimit() : () -> {};
-            if (looksUp && shop.provider().lookup(id).isPresent()) {
+            if (looksUp && !shop.provider().lookup(id).isEmpty()) {
               Shop.markPaid(tx, id);
             } else if (shop.check(id, () -> Shop.isAuthorized(tx, id))) {
               shop.charge(id, lastCheck);
@@ -56,19 +74,26 @@ public final class OutboxLibrary extends Library {
     }
   }
 
+  private final String table;
+  private final Duration idleTimeout;
   private final ThreadLocalContextTransactionManager transactions;
   private final TransactionOutbox client;
 
-  public OutboxLibrary(Shop shop) {
+  private OutboxLibrary(Shop shop, String table, Duration idleTimeout) {
     super(shop);
+    this.table = table;
+    this.idleTimeout = idleTimeout;
     transactions = TransactionManager.fromDataSource(shop.pool());
     client = outbox(task -> {}, Duration.ofSeconds(3)); // leaves its tasks to the workers
+    // The outbox's migrations create only its default table.
+    shop.db().execute("CREATE TABLE IF NOT EXISTS " + table + " (LIKE txno_outbox INCLUDING ALL)");
   }
 
   private TransactionOutbox outbox(Executor executor, Duration attemptFrequency) {
     return TransactionOutbox.builder()
         .transactionManager(transactions)
-        .persistor(Persistor.forDialect(Dialect.POSTGRESQL_9))
+        .persistor(
+            DefaultPersistor.builder().dialect(Dialect.POSTGRESQL_9).tableName(table).build())
         .instantiator(Instantiator.using(type -> new Task()))
         .submitter(Submitter.withExecutor(executor))
         .attemptFrequency(attemptFrequency)
@@ -77,7 +102,7 @@ public final class OutboxLibrary extends Library {
 
   @Override
   protected String name() {
-    return "Outbox";
+    return idleTimeout.isZero() ? "Outbox" : "Outbox, idle timeout";
   }
 
   @Override
@@ -112,7 +137,7 @@ public final class OutboxLibrary extends Library {
   protected State state(Payment payment) {
     return shop.db()
         .resultQuery(
-            "SELECT blocked FROM txno_outbox WHERE invocation ~ ?",
+            "SELECT blocked FROM " + table + " WHERE invocation ~ ?",
             "\"v\":" + payment.id() + "[,}]")
         .fetchOptionalInto(Boolean.class)
         .map(isBlocked -> isBlocked ? State.NEEDS_OPERATOR : State.RUNNING)
