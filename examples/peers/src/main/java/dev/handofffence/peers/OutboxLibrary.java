@@ -83,6 +83,10 @@ public abstract class OutboxLibrary extends Library {
     super(shop);
     this.table = table;
     this.idleTimeout = idleTimeout;
+    if (!shop.pool().isRunning()) {
+      // HikariCP drops requests for new connections beyond the size with which the pool started.
+      shop.pool().setMaximumPoolSize(100);
+    }
     transactions = TransactionManager.fromDataSource(shop.pool());
     client = outbox(task -> {}, Duration.ofSeconds(3)); // leaves its tasks to the workers
     // The outbox's migrations create only its default table.
