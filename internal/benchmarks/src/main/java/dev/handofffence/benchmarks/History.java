@@ -1,60 +1,53 @@
 package dev.handofffence.benchmarks;
 
+import java.util.List;
+
 /** SQL that gives a store a past in seconds. The store must have one real job to copy. */
 final class History {
 
-  /** Jobs arrive, are claimed and finish in groups of this size, which mixes their row versions. */
-  private static final int GROUP = 50;
+  /** Reads each index that a worker scans from its start: ready, leased, expiring and callbacks. */
+  static final List<String> SCANS =
+      List.of(
+          "SELECT * FROM durable.dispatch WHERE state = 'ready' AND NOT blocked ORDER BY moved, failover_no",
+          "SELECT * FROM durable.dispatch WHERE state = 'leased' ORDER BY contract_key, leased_at",
+          "SELECT * FROM durable.dispatch WHERE state = 'ready' AND least(deadline_at, repeat_until) IS NOT NULL"
+              + " ORDER BY moved, least(deadline_at, repeat_until)",
+          "SELECT * FROM durable.completion_event WHERE NOT moved ORDER BY contract_key, scope_key, due_at");
+
+  /** Removes the dead rows despite an old snapshot. All jobs must have finished. */
+  static final String REMOVE_DEAD_JOBS =
+      """
+      SET session_replication_role = replica;
+      TRUNCATE durable.dispatch, durable.completion_event;
+      RESET session_replication_role
+      """;
 
   private History() {}
 
-  /** Leaves the dead rows of jobs that ran at five a second until a minute ago. */
-  static String deadJobs(Contender contender, int jobs) {
-    String times =
-        "generate_series(1, %d) n, LATERAL (SELECT now() - interval '1 minute' - (%d - part * %1$d - n) * interval '200 ms' AS at) t"
-            .formatted(GROUP, jobs);
-    String steps =
-        contender.isFence()
-            ? """
-            WITH added AS (
-              INSERT INTO durable.dispatch (due_at, scope_key, contract_key, work_id)
-              SELECT at, job.scope_key, job.contract_key, durable.first_id_at(at) FROM %s RETURNING ctid)
-            SELECT array_agg(ctid) INTO found_rows FROM added;
-            WITH leased AS (
-              UPDATE durable.dispatch SET state = 'leased', lease_generation = 1, leased_at = due_at, lease_expires_at = due_at + interval '30 s'
-              WHERE ctid = ANY (found_rows) RETURNING ctid)
-            SELECT array_agg(ctid) INTO found_rows FROM leased;
-            WITH done AS (DELETE FROM durable.dispatch WHERE ctid = ANY (found_rows) RETURNING *),
-              events AS (
-                INSERT INTO durable.completion_event (due_at, scope_key, contract_key, revision, attempts, work_id)
-                SELECT due_at, scope_key, contract_key, 3, 1, work_id FROM done RETURNING ctid)
-            SELECT array_agg(ctid) INTO found_rows FROM events;
-            DELETE FROM durable.completion_event WHERE ctid = ANY (found_rows);
-            """
-            : """
-            WITH added AS (
-              INSERT INTO scheduled_tasks (task_name, task_instance, task_data, execution_time, picked, version)
-              SELECT 'charge', 'old-' || part || '-' || n, 'payload', at, false, 1 FROM %s RETURNING ctid)
-            SELECT array_agg(ctid) INTO found_rows FROM added;
-            WITH picked AS (
-              UPDATE scheduled_tasks SET picked = true, picked_by = 'host', last_heartbeat = execution_time, version = 2
-              WHERE ctid = ANY (found_rows) RETURNING ctid)
-            SELECT array_agg(ctid) INTO found_rows FROM picked;
-            DELETE FROM scheduled_tasks WHERE ctid = ANY (found_rows);
-            """;
+  /**
+   * Leaves the dead rows of jobs that ran at five a second until a minute ago. All real jobs must
+   * have finished.
+   *
+   * <p>At that rate, a job is claimed before the next one arrives, so ready and leased row versions
+   * alternate in the table. This order and the width of the rows decide what a scan costs. {@link
+   * Scenario#GENERATOR} compares that cost with real jobs.
+   */
+  static String deadJobs(int jobs) {
     return """
-        DO $$
-        DECLARE
-          job durable.work := (SELECT w FROM durable.work w LIMIT 1);
-          found_rows tid[];
-        BEGIN
-          SET LOCAL enable_seqscan = off;
-          FOR part IN 0..%d LOOP
-            %s
-          END LOOP;
-        END $$
+        INSERT INTO durable.dispatch (due_at, scope_key, contract_key, work_id, state, leased_at, lease_expires_at, lease_owner)
+        SELECT at, scope_key, contract_key, durable.first_id_at(at), state, leased_at, leased_at + interval '30 s', lease_owner
+        FROM (SELECT * FROM durable.work LIMIT 1) w, generate_series(1, 2 * %1$d) n,
+          LATERAL (SELECT now() - interval '1 minute' - (2 * %1$d - n) * interval '100 ms' AS at) t,
+          LATERAL (
+            SELECT 'ready'::durable.dispatch_state, NULL, NULL WHERE mod(n, 2) = 1
+            UNION ALL SELECT 'leased', at, w.work_id WHERE mod(n, 2) = 0) v (state, leased_at, lease_owner)
+        ORDER BY n;
+        WITH done AS (DELETE FROM durable.dispatch RETURNING *)
+        INSERT INTO durable.completion_event (due_at, scope_key, contract_key, revision, attempts, work_id)
+        SELECT due_at, scope_key, contract_key, 3, 1, work_id FROM done WHERE state = 'leased' ORDER BY due_at;
+        DELETE FROM durable.completion_event
         """
-        .formatted(jobs / GROUP - 1, steps.formatted(times));
+        .formatted(jobs);
   }
 
   /** Adds succeeded jobs with random keys, spread over the last 32 days. */

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
@@ -79,6 +80,27 @@ final class Monitor implements AutoCloseable {
 
   double countBuffers() {
     return number("SELECT sum(shared_blks_hit + shared_blks_read)" + FROM_APPLICATION_STATEMENTS);
+  }
+
+  /** Runs a query as an index scan in the order of its index, and counts its buffer accesses. */
+  double countBuffersOfScan(String query) {
+    String plan =
+        db.transactionResult(
+            tx -> {
+              for (String method : List.of("seqscan", "bitmapscan", "sort", "incremental_sort")) {
+                tx.dsl().execute("SET LOCAL enable_" + method + " = off");
+              }
+              return tx.dsl()
+                  .fetchSingle("EXPLAIN (ANALYZE, BUFFERS, FORMAT JSON) " + query)
+                  .get(0, String.class);
+            });
+    return db.fetchSingle(
+            """
+            SELECT (plan ->> 'Shared Hit Blocks')::int + (plan ->> 'Shared Read Blocks')::int
+            FROM (SELECT ?::json -> 0 -> 'Plan' AS plan) p
+            """,
+            plan)
+        .get(0, double.class);
   }
 
   double walBytesSince(String walPosition) {

@@ -6,8 +6,8 @@ import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
- * The workloads that model a deployment instead of loopback and empty tables. The first column of
- * each is compared with that of the last contender in the same round.
+ * The workloads that model a deployment instead of loopback and empty tables. If the last contender
+ * is db-scheduler, the first column is compared with its figure in the same round.
  */
 enum Scenario {
   CHECKOUT(Kind.CHECKOUT, 0, 10, List.of(Contender.FENCE, Contender.DB_SCHEDULER)),
@@ -20,8 +20,9 @@ enum Scenario {
   DEFAULTS_10MS(Kind.BACKLOG, 10, 10, List.of(Contender.FENCE, Contender.DEFAULT_DB_SCHEDULER)),
   SLOW_CALLBACK(
       Kind.SLOW_CALLBACK, 10, 10, List.of(Contender.FENCE, Contender.DEFAULT_DB_SCHEDULER)),
-  OLD_SNAPSHOT(Kind.OLD_SNAPSHOT, 0, 0, List.of(Contender.FENCE, Contender.DB_SCHEDULER)),
+  OLD_SNAPSHOT(Kind.OLD_SNAPSHOT, 0, 0, List.of(Contender.FENCE)),
   OLD_SNAPSHOT_FEATURES(Kind.OLD_SNAPSHOT, 0, 0, Contender.FEATURES),
+  GENERATOR(Kind.GENERATOR, 0, 0, List.of(Contender.FENCE)),
   AGED_STORE(Kind.AGED, 0, 0, List.of(Contender.FENCE));
 
   /** What a trial does, with the titles of the figures that it returns. */
@@ -30,6 +31,7 @@ enum Scenario {
     BACKLOG("Orders paid per second"),
     SLOW_CALLBACK("Orders paid per second", "Most orders charged but not paid"),
     OLD_SNAPSHOT("Buffer accesses per payment", "Server CPU (ms/payment)"),
+    GENERATOR("Buffer accesses after real jobs", "After generated jobs"),
     AGED("WAL per payment (KB)");
 
     @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable

@@ -42,7 +42,7 @@ final class ScenarioRun {
 
   ScenarioRun(Scenario scenario, int rounds, double scale) {
     this.scenario = scenario;
-    this.rounds = rounds;
+    this.rounds = scenario == Scenario.GENERATOR ? 1 : rounds;
     this.scale = scale;
   }
 

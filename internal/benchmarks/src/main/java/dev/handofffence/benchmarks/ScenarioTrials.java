@@ -60,7 +60,7 @@ final class ScenarioTrials implements AutoCloseable {
     }
     if (scenario.kind == Scenario.Kind.OLD_SNAPSHOT) {
       holdSnapshot();
-      monitor.execute(History.deadJobs(contender, scaled(360_000)));
+      monitor.execute(History.deadJobs(scaled(360_000)));
     } else if (scenario.kind == Scenario.Kind.AGED) {
       monitor.execute(History.finishedJobs(scaled(300_000)));
     }
@@ -83,6 +83,7 @@ final class ScenarioTrials implements AutoCloseable {
         case BACKLOG -> backlog();
         case SLOW_CALLBACK -> slowCallback();
         case OLD_SNAPSHOT -> oldSnapshot();
+        case GENERATOR -> checkGenerator();
         case AGED -> aged();
       };
     } finally {
@@ -153,6 +154,30 @@ final class ScenarioTrials implements AutoCloseable {
     placeOrders(checkout, 5, payments);
     monitor.awaitPayments();
     return List.of(monitor.countBuffers() / payments, (monitor.serverCpuMillis() - cpu) / payments);
+  }
+
+  /** Fails unless each scan costs the same after generated jobs as after real ones. */
+  private List<Double> checkGenerator() throws Exception {
+    int jobs = scaled(500);
+    holdSnapshot();
+    monitor.execute(History.REMOVE_DEAD_JOBS);
+    startWorkers(1, Workload.PAYMENT);
+    placeOrders(openCheckout(), 5, jobs);
+    monitor.awaitPayments();
+    endTrial();
+    double[] real = History.SCANS.stream().mapToDouble(monitor::countBuffersOfScan).toArray();
+    monitor.execute(History.REMOVE_DEAD_JOBS);
+    monitor.execute(History.deadJobs(jobs));
+    double[] generated = History.SCANS.stream().mapToDouble(monitor::countBuffersOfScan).toArray();
+    for (int i = 0; i < real.length; i++) {
+      // The last page of the table and that of the index are partly filled.
+      if (Math.abs(generated[i] - real[i]) > Math.max(2, 0.1 * real[i])) {
+        throw new IllegalStateException(
+            "History.SCANS read %s buffers after real jobs, but %s after generated ones; correct History.deadJobs"
+                .formatted(Arrays.toString(real), Arrays.toString(generated)));
+      }
+    }
+    return List.of(Arrays.stream(real).sum(), Arrays.stream(generated).sum());
   }
 
   private List<Double> aged() throws Exception {
