@@ -11,6 +11,7 @@ import java.util.Locale;
 enum Workload {
   PAYMENT("Whole payment", 6_000),
   BATCH_PAYMENT("Whole payment, batch callback", 6_000),
+  KEYLESS_PAYMENT("Whole payment, no idempotency keys", 6_000),
   SPRING_PAYMENT("Whole payment, Spring", 6_000),
   JPA_PAYMENT("Whole payment, JPA", 6_000),
   SLOW_PROVIDER("Whole payment, 200 ms provider", 8_000),
