@@ -16,8 +16,7 @@ import java.util.stream.IntStream;
 /** Collects benchmark measurements and formats their medians as Markdown. */
 final class Report {
 
-  static final String START = "<!-- results:start -->";
-  static final String END = "<!-- results:end -->";
+  static final Section SECTION = new Section("results");
 
   private final Map<Workload, List<Map<Library, Sample>>> rounds = new EnumMap<>(Workload.class);
   private final List<String> notes = new ArrayList<>();
@@ -63,21 +62,17 @@ final class Report {
   }
 
   /**
-   * Writes the results to the Markdown file {@code page}, replacing the text between {@link #START}
-   * and {@link #END}. Creates the file if it does not exist. Also writes the throughput chart that
-   * the page displays.
+   * Replaces the results in the Markdown file {@code page}, which is created if it does not exist.
+   * Also writes the throughput chart that the page displays.
    */
   void write(Path page) throws IOException {
-    String text = Files.exists(page) ? Files.readString(page) : START + END + "\n";
-    int start = text.indexOf(START);
-    int end = text.indexOf(END);
-    if (start < 0 || end < start) {
-      throw new IllegalArgumentException(page + " must contain " + START + " and " + END);
-    }
+    String text =
+        Files.exists(page) ? Files.readString(page) : SECTION.start() + SECTION.end() + "\n";
+    String updated = SECTION.replace(text, markdown());
     Files.createDirectories(page.resolveSibling("images"));
     Files.writeString(page.resolveSibling(chart), Chart.svg(this));
-    Files.writeString(
-        page, text.substring(0, start) + START + "\n\n" + markdown() + "\n" + text.substring(end));
+    Files.writeString(page, updated);
+    Summary.update(page);
   }
 
   private String ratios() {

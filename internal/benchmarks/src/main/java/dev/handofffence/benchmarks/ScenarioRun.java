@@ -175,17 +175,10 @@ final class ScenarioRun {
 
   /** Appends the section if the page does not have it. */
   private void write(Path page, String markdown) throws IOException {
-    String start = "<!-- " + scenario.key() + ":start -->";
-    String end = "<!-- " + scenario.key() + ":end -->";
+    var section = new Section(scenario.key());
     String text = Files.exists(page) ? Files.readString(page) : "";
-    text = text.contains(start) ? text : text + start + end + "\n";
-    Files.writeString(
-        page,
-        text.substring(0, text.indexOf(start))
-            + start
-            + "\n\n"
-            + markdown
-            + "\n"
-            + text.substring(text.indexOf(end)));
+    text = text.contains(section.start()) ? text : text + section.start() + section.end() + "\n";
+    Files.writeString(page, section.replace(text, markdown));
+    Summary.update(page);
   }
 }

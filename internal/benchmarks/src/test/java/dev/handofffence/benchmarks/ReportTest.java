@@ -13,6 +13,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests how the benchmark report computes its figures and updates a Markdown page. */
 class ReportTest {
 
+  private static final Path DOCS = Path.of("../../docs");
+
   private final Report report = new Report(false);
 
   @Test
@@ -55,7 +57,7 @@ class ReportTest {
   void write_replacesOnlyTheMarkedSection(@TempDir Path directory) throws IOException {
     Path page =
         Files.writeString(
-            directory.resolve("page.md"), "before" + Report.START + "stale" + Report.END + "after");
+            directory.resolve("page.md"), "before" + Report.SECTION.start() + "stale" + Report.SECTION.end() + "after");
     addRound(100, 400);
 
     report.write(page);
@@ -76,7 +78,7 @@ class ReportTest {
   void citusReport_namesTheCoordinatorAndKeepsTheOtherChart(@TempDir Path directory)
       throws IOException {
     addRound(100, 400);
-    report.write(directory.resolve("performance.md"));
+    report.write(directory.resolve("results.md"));
     String chart = Files.readString(directory.resolve("images/throughput.svg"));
     var citus = new Report(true);
     citus.addRound(
@@ -95,8 +97,31 @@ class ReportTest {
   void write_rejectsAPageWithoutMarkers(@TempDir Path directory) throws IOException {
     Path page = Files.writeString(directory.resolve("page.md"), "text");
 
-    assertThatThrownBy(() -> report.write(page)).hasMessageContaining(Report.START);
+    assertThatThrownBy(() -> report.write(page)).hasMessageContaining(Report.SECTION.start());
     assertThat(page).hasContent("text");
+  }
+
+  @Test
+  void publishedSummary_agreesWithThePublishedDetails() throws IOException {
+    assertThat(Summary.SECTION.read(Files.readString(DOCS.resolve("performance.md"))))
+        .isEqualToIgnoringNewLines(
+            Summary.markdown(Files.readString(DOCS.resolve("benchmarks.md"))));
+  }
+
+  @Test
+  void write_updatesTheSummaryAndLeavesNoStaleFigure(@TempDir Path directory) throws IOException {
+    Path details = Files.copy(DOCS.resolve("benchmarks.md"), directory.resolve("benchmarks.md"));
+    Path summary = Files.copy(DOCS.resolve("performance.md"), directory.resolve("performance.md"));
+    report.addRound(
+        Workload.BATCH_PAYMENT, Map.of(Library.FENCE, sample(7), Library.DB_SCHEDULER, sample(9)));
+
+    report.write(details);
+
+    assertThat(summary)
+        .content()
+        .contains(
+            "| Full load, batch callback | Orders paid per second | 7 | 9 |",
+            "| Full load | Orders paid per second | not measured | not measured |");
   }
 
   private void addRound(double fence, double dbScheduler) {
