@@ -22,7 +22,6 @@ public final class Benchmarks {
   static final Path OUTPUT = Path.of("target", "benchmarks");
 
   private final boolean shortMode = Boolean.getBoolean("bench.short");
-  private final int rounds = rounds();
   private final double scale = scale();
   private final String page = option("page", "");
   private final List<String> selection;
@@ -46,7 +45,7 @@ public final class Benchmarks {
               + validNames
               + ", or scenarios or one of "
               + Stream.of(Scenario.values()).map(Scenario::key).toList());
-    } else if (rounds < 1 || scale <= 0) {
+    } else if (rounds(false) < 1 || scale <= 0) {
       throw new IllegalArgumentException("bench.rounds and bench.scale must be positive");
     } else if (shortMode && !page.isEmpty()) {
       throw new IllegalArgumentException("bench.short is a smoke test and cannot write bench.page");
@@ -59,15 +58,23 @@ public final class Benchmarks {
   /** Runs the workloads in the first argument, a comma-separated list. */
   public static void main(String[] arguments) throws Exception {
     List<String> selection = List.of((arguments.length == 0 ? "all" : arguments[0]).split(",", -1));
-    selection = runScenarios(selection);
-    if (selection.isEmpty()) {
-      return;
+    List<String> missedBounds = new ArrayList<>();
+    List<String> workloads = runScenarios(selection, missedBounds);
+    if (!workloads.isEmpty()) {
+      runWorkloads(workloads, missedBounds);
     }
+    if (!missedBounds.isEmpty()) {
+      throw new IllegalStateException(String.join("; ", missedBounds));
+    }
+  }
+
+  private static void runWorkloads(List<String> selection, List<String> missedBounds)
+      throws Exception {
     String url = System.getenv(URL_VARIABLE);
     if (url != null) {
       var benchmarks = new Benchmarks(selection, new Database(url));
       benchmarks.run();
-      benchmarks.checkBounds();
+      missedBounds.addAll(benchmarks.missedBounds());
       return;
     }
     try (var server = PostgresServer.startDurable()) {
@@ -84,15 +91,17 @@ public final class Benchmarks {
   }
 
   /** Runs the selected scenarios, and returns the rest of the selection. */
-  private static List<String> runScenarios(List<String> selection) throws Exception {
+  private static List<String> runScenarios(List<String> selection, List<String> missedBounds)
+      throws Exception {
     List<String> rest = new ArrayList<>(selection);
     boolean runsAll = rest.remove("scenarios");
     String page = Boolean.getBoolean("bench.short") ? "" : option("page", "");
     Files.createDirectories(OUTPUT);
     for (Scenario scenario : Scenario.values()) {
       if (rest.remove(scenario.key()) || runsAll) {
-        new ScenarioRun(scenario, rounds(), scale())
-            .run(page.isEmpty() ? OUTPUT.resolve("scenarios.md") : Path.of(page));
+        var run = new ScenarioRun(scenario, rounds(false), scale());
+        run.run(page.isEmpty() ? OUTPUT.resolve("scenarios.md") : Path.of(page));
+        missedBounds.addAll(run.missedBounds());
       }
     }
     return rest;
@@ -102,6 +111,7 @@ public final class Benchmarks {
     Files.createDirectories(OUTPUT);
     try (database) {
       database.create();
+      String rounds = option("rounds", "");
       report.addNote(
           Report.format(
               "Measured on %d cores (load average %.1f at the start), JDK %d,%n%s, with:",
@@ -111,8 +121,11 @@ public final class Benchmarks {
               database.describe()));
       report.addNote(
           Report.format(
-              "`mvn -q -T1 -Pbenchmarks -Dbench=%s -Dbench.rounds=%d -Dbench.scale=%s%s`",
-              String.join(",", selection), rounds, scale, shortMode ? " -Dbench.short" : ""));
+              "`mvn -q -T1 -Pbenchmarks -Dbench=%s%s -Dbench.scale=%s%s`",
+              String.join(",", selection),
+              rounds.isEmpty() ? "" : " -Dbench.rounds=" + rounds,
+              scale,
+              shortMode ? " -Dbench.short" : ""));
       runRounds();
       if (isSelected("workers")) {
         report.addNote(ManyWorkers.run(database, scaled(200)));
@@ -127,11 +140,8 @@ public final class Benchmarks {
   }
 
   /** The bounds apply to full-size trials on one server. */
-  private void checkBounds() {
-    List<String> missed = report.missedBounds();
-    if (!shortMode && scale >= 1 && !database.isCitus() && !missed.isEmpty()) {
-      throw new IllegalStateException(String.join("; ", missed));
-    }
+  private List<String> missedBounds() {
+    return !shortMode && scale >= 1 && !database.isCitus() ? report.missedBounds() : List.of();
   }
 
   private void runRounds() throws Exception {
@@ -139,9 +149,10 @@ public final class Benchmarks {
         var runtime = Database.pool(database.url(database.roles.runtime()), Database.POOL_SIZE);
         var dispatcher = Database.pool(database.url(database.roles.dispatcher()), 4)) {
       Pools restricted = new Pools(pool, runtime, dispatcher);
-      for (int round = shortMode ? 1 : 0; round <= rounds; round++) {
+      for (int round = shortMode ? 1 : 0; round <= rounds(true); round++) {
         for (Workload workload : Workload.values()) {
           if (canRun(workload)
+              && round <= rounds(workload.minimumRatio() > 0)
               && (isSelected(workload.key())
                   || (isSelected("throughput") && workload.measuresThroughput()))) {
             Pools pools = workload == Workload.RESTRICTED_ROLE ? restricted : Pools.of(pool);
@@ -196,8 +207,10 @@ public final class Benchmarks {
     return Math.max(20, (int) Math.round(jobs * scale));
   }
 
-  private static int rounds() {
-    return Integer.parseInt(option("rounds", Boolean.getBoolean("bench.short") ? "1" : "9"));
+  /** By default, a workload that has a bound gets more rounds, so that noise does not fail it. */
+  private static int rounds(boolean hasBound) {
+    String usual = hasBound ? "9" : "3";
+    return Integer.parseInt(option("rounds", Boolean.getBoolean("bench.short") ? "1" : usual));
   }
 
   private static double scale() {

@@ -67,12 +67,13 @@ final class ScenarioRun {
       System.out.println(markdown);
       write(page, markdown);
     }
-    if (scenario == Scenario.SLOW_CALLBACK && scale >= 1) {
-      checkCallbackBounds();
-    }
   }
 
-  private void checkCallbackBounds() {
+  /** Describes the bounds that the finished run has missed. */
+  List<String> missedBounds() {
+    if (scenario != Scenario.SLOW_CALLBACK || scale < 1) {
+      return List.of();
+    }
     double ratio =
         median(
             round ->
@@ -84,11 +85,12 @@ final class ScenarioRun {
             .max()
             .orElseThrow();
     if (ratio < MIN_PAID_RATIO || unpaid >= UNPAID_LIMIT) {
-      throw new IllegalStateException(
+      return List.of(
           Report.format(
               "%s reached %.3f of db-scheduler with %.0f unpaid orders, but must reach %.2f with fewer than %d",
               scenario.key(), ratio, unpaid, MIN_PAID_RATIO, UNPAID_LIMIT));
     }
+    return List.of();
   }
 
   private static void set(PostgresCluster server, String name, String value) {

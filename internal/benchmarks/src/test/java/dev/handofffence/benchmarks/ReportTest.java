@@ -57,7 +57,8 @@ class ReportTest {
   void write_replacesOnlyTheMarkedSection(@TempDir Path directory) throws IOException {
     Path page =
         Files.writeString(
-            directory.resolve("page.md"), "before" + Report.SECTION.start() + "stale" + Report.SECTION.end() + "after");
+            directory.resolve("page.md"),
+            "before" + Report.SECTION.start() + "stale" + Report.SECTION.end() + "after");
     addRound(100, 400);
 
     report.write(page);
