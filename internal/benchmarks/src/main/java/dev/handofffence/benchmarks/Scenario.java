@@ -22,8 +22,8 @@ enum Scenario {
       Kind.SLOW_CALLBACK, 10, 10, List.of(Contender.FENCE, Contender.DEFAULT_DB_SCHEDULER)),
   OLD_SNAPSHOT(Kind.OLD_SNAPSHOT, 0, 0, List.of(Contender.FENCE)),
   OLD_SNAPSHOT_FEATURES(Kind.OLD_SNAPSHOT, 0, 0, Contender.FEATURES),
-  GENERATOR(Kind.GENERATOR, 0, 0, List.of(Contender.FENCE)),
-  AGED_STORE(Kind.AGED, 0, 0, List.of(Contender.FENCE));
+  AGED_STORE(Kind.AGED, 0, 0, List.of(Contender.FENCE)),
+  GENERATOR(Kind.GENERATOR, 0, 0, List.of(Contender.FENCE));
 
   /** What a trial does, with the titles of the figures that it returns. */
   enum Kind {
