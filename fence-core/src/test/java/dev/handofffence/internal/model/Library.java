@@ -123,7 +123,7 @@ final class Library implements AutoCloseable {
             "work_event")) {
       sql +=
           """
-          INSERT INTO durable.%1$s SELECT copy.* FROM durable.%1$s o, jsonb_populate_record(o,
+          INSERT INTO durable.%1$s OVERRIDING SYSTEM VALUE SELECT copy.* FROM durable.%1$s o, jsonb_populate_record(o,
               '{"scope_id": "%2$s", "scope_key": %3$d, "work_id": "%4$s"}') AS copy WHERE o.scope_key = %5$d;
           """
               .formatted(table, copy.scope, copy.scopeKey(), copy.id, original.scopeKey());
