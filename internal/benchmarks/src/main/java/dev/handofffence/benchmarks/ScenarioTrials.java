@@ -162,7 +162,7 @@ final class ScenarioTrials implements AutoCloseable {
     holdSnapshot();
     monitor.execute(History.REMOVE_DEAD_JOBS);
     startWorkers(1, Workload.PAYMENT);
-    placeOrders(openCheckout(), 5, jobs);
+    placeOrders(List.of(openCheckout(), openCheckout()), 5, jobs);
     monitor.awaitPayments();
     endTrial();
     double[] real = History.SCANS.stream().mapToDouble(monitor::countBuffersOfScan).toArray();
@@ -209,6 +209,12 @@ final class ScenarioTrials implements AutoCloseable {
    * durations in milliseconds. They start at the planned time, so they include any queueing.
    */
   private double[] placeOrders(Checkout checkout, int perSecond, int count) throws Exception {
+    return placeOrders(List.of(checkout), perSecond, count);
+  }
+
+  /** Places the orders through several instances of the application in turn. */
+  private double[] placeOrders(List<Checkout> instances, int perSecond, int count)
+      throws Exception {
     SplittableRandom random = new SplittableRandom(trials);
     double[] offsets = random.doubles(count, 0, 1e9 * count / perSecond).sorted().toArray();
     ExecutorService requests = Executors.newFixedThreadPool(WEB_POOL_SIZE);
@@ -218,6 +224,7 @@ final class ScenarioTrials implements AutoCloseable {
       for (double offset : offsets) {
         long plannedAt = start + (long) offset;
         int order = orders++;
+        Checkout checkout = instances.get(order % instances.size());
         Shop.sleepUntil(plannedAt);
         durations.add(
             requests.submit(
