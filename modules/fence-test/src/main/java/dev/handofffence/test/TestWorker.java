@@ -107,8 +107,8 @@ public interface TestWorker {
    * @param <R> the result type
    * @param request a request that succeeds when no fault is injected
    * @param provider the provider that the executor calls
-   * @throws AssertionError listing each bug found in the executor, the scenario that revealed it
-   *     and the fix
+   * @throws AssertionError listing each bug found, the scenario that revealed it and the fix. One
+   *     bug can hide another until it is fixed.
    * @throws IllegalStateException if no definition is registered for the contract
    */
   <P, R> void verifyFailureModes(WorkRequest<P, R> request, FakeProvider<?> provider);
@@ -121,8 +121,8 @@ public interface TestWorker {
    * @param <R> the result type
    * @param requests supplies requests that succeed when no fault is injected
    * @param provider the provider that the executor calls
-   * @throws AssertionError listing each bug found in the executor, the scenario that revealed it
-   *     and the fix
+   * @throws AssertionError listing each bug found, the scenario that revealed it and the fix. One
+   *     bug can hide another until it is fixed.
    * @throws IllegalStateException if no definition is registered for the contract
    */
   <P, R> void verifyFailureModes(Supplier<WorkRequest<P, R>> requests, FakeProvider<?> provider);
@@ -144,7 +144,8 @@ public interface TestWorker {
    * @param <R> the result type
    * @param request a request that succeeds when no fault is injected
    * @param proxy the proxy whose URL the executor's client uses
-   * @throws AssertionError listing each bug found, the scenario that revealed it and the fix
+   * @throws AssertionError listing each bug found, the scenario that revealed it and the fix. One
+   *     bug can hide another until it is fixed.
    * @throws IllegalStateException if no definition is registered for the contract, or if the stub
    *     does not answer
    */
@@ -158,7 +159,8 @@ public interface TestWorker {
    * @param <R> the result type
    * @param requests supplies requests that succeed when no fault is injected
    * @param proxy the proxy whose URL the executor's client uses
-   * @throws AssertionError listing each bug found, the scenario that revealed it and the fix
+   * @throws AssertionError listing each bug found, the scenario that revealed it and the fix. One
+   *     bug can hide another until it is fixed.
    * @throws IllegalStateException if no definition is registered for the contract, or if the stub
    *     does not answer
    */
