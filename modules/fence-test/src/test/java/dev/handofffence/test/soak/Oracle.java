@@ -4,6 +4,8 @@ import dev.handofffence.Effect;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkState;
+import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkView;
@@ -18,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Compares what the library's public API reports with the providers' {@link Records}, and with what
@@ -139,6 +142,7 @@ final class Oracle {
     if (before == null || !describe(before).equals(describe(job))) {
       shop.journal.observe(order, describe(job));
     }
+    noteManualClaim(order, before, job);
     checkEffect(order, job.effect(), "a list");
     // An IDEMPOTENT job may omit the handoff, so it can be ambiguous without one.
     require(
@@ -163,6 +167,21 @@ final class Oracle {
               || (job.effect() == Effect.UNKNOWN && conflicts.containsKey(order)),
           order,
           "a reported success was discarded");
+    }
+  }
+
+  /**
+   * If a manual release claims an ambiguous job, it suspends the job without calling the executor.
+   * The job is manual from then on, because its last claim decides (protocol section 5).
+   */
+  private static void noteManualClaim(Order order, @Nullable WorkView before, WorkView job) {
+    Endpoint release = order.deployment.endpoint();
+    boolean wasSuspended = before != null && before.state() == WorkState.SUSPENDED;
+    if (release.safety() == ProviderSafety.MANUAL_RESOLUTION
+        && !wasSuspended
+        && job.isAmbiguous()
+        && job.suspendReason().equals(Optional.of(SuspendReason.MANUAL_RESOLUTION))) {
+      order.endpoints.add(release);
     }
   }
 

@@ -43,7 +43,7 @@ final class Order {
   /** The endpoints of requests that a failover lost together with every sign of their release. */
   final Set<Endpoint> forgottenEndpoints = ConcurrentHashMap.newKeySet();
 
-  /** The endpoints of the releases that have enqueued or attempted the job. */
+  /** The endpoints of the releases that have enqueued or claimed the job. */
   final Set<Endpoint> endpoints = ConcurrentHashMap.newKeySet();
 
   volatile Instant lookedUpAt = Instant.MIN;
