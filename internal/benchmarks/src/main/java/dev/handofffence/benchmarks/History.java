@@ -30,8 +30,9 @@ final class History {
    *
    * <p>At that rate, a job is claimed before the next one arrives, so ready and leased row versions
    * alternate in the table. Two application instances enqueue in turn, and each connection fills a
-   * page of its own, so consecutive jobs are on different pages. This order and the width of the
-   * rows decide what a scan costs. {@link Scenario#GENERATOR} compares that cost with real jobs.
+   * page of its own, so consecutive jobs are on different pages, except for one pair in eight, as
+   * measured. This order and the width of the rows decide what a scan costs. {@link
+   * Scenario#GENERATOR} compares that cost with real jobs.
    */
   static String deadJobs(int jobs) {
     return """
@@ -42,7 +43,7 @@ final class History {
           LATERAL (
             SELECT 'ready'::durable.dispatch_state, NULL, NULL WHERE mod(n, 2) = 1
             UNION ALL SELECT 'leased', at, w.work_id WHERE mod(n, 2) = 0) v (state, leased_at, lease_owner)
-        ORDER BY (n - 1) / 400, mod((n - 1) / 2, 2), n;
+        ORDER BY (n - 1) / 400, mod((n - 1) / 2 + (n - 1) / 16, 2), n;
         WITH done AS (DELETE FROM durable.dispatch RETURNING *)
         INSERT INTO durable.completion_event (due_at, scope_key, contract_key, revision, attempts, work_id)
         SELECT due_at, scope_key, contract_key, 3, 1, work_id FROM done WHERE state = 'leased' ORDER BY due_at;
