@@ -4,39 +4,28 @@ select
   durable.work.headers,
   durable.contract.payload_format,
   durable.contract.result_format,
-  coalesce(
-    (
-      select durable.permit.result
-      from durable.permit
-      where (
-        durable.permit.scope_key = durable.work.scope_key
-        and durable.permit.work_id = durable.work.work_id
-        and durable.permit.state = cast('applied' as durable.permit_state)
-      )
-      order by durable.permit.lease_generation desc
-      fetch next 1 rows only
-    ),
-    case
-      when (
-        select durable.work_state.effect
-        from durable.work_state
-        where (
-          durable.work_state.scope_key = :scope_key
-          and durable.work_state.work_id = cast(:work_id as uuid)
-        )
-      ) = 'yes' then (
-        select durable.outcome.result
-        from durable.outcome
-        where (
-          durable.outcome.scope_key = durable.work.scope_key
-          and durable.outcome.work_id = durable.work.work_id
-          and durable.outcome.result is not null
-        )
-        order by durable.outcome.entry
-        fetch next 1 rows only
-      )
-    end
-  ) as result
+  (
+    select durable.permit.result
+    from durable.permit
+    where (
+      durable.permit.scope_key = durable.work.scope_key
+      and durable.permit.work_id = durable.work.work_id
+      and durable.permit.state = cast('applied' as durable.permit_state)
+    )
+    order by durable.permit.lease_generation desc
+    fetch next 1 rows only
+  ) as result,
+  (
+    select durable.outcome.result
+    from durable.outcome
+    where (
+      durable.outcome.scope_key = durable.work.scope_key
+      and durable.outcome.work_id = durable.work.work_id
+      and durable.outcome.result is not null
+    )
+    order by durable.outcome.entry
+    fetch next 1 rows only
+  ) as late_result
 from durable.work
   join durable.contract
     on durable.contract.contract_key = durable.work.contract_key

@@ -154,12 +154,13 @@ public final class LookupSql {
    * Returns the encoded result of the job in {@code work}, or null. It is in the applied permit,
    * unless the success was reported after the job had finished.
    */
-  public static Field<byte[]> result(Field<String> effect) {
+  private static Field<byte[]> result(Field<String> effect) {
     return coalesce(resultOfPermit(), when(effect.eq(inline("yes")), resultOfOutcome()))
         .as("result");
   }
 
-  private static Field<byte[]> resultOfPermit() {
+  /** Returns the result in the applied permit of the job in {@code work}, or null. */
+  public static Field<byte[]> resultOfPermit() {
     return field(
         select(PERMIT.RESULT)
             .from(PERMIT)
@@ -170,7 +171,8 @@ public final class LookupSql {
             .limit(inline(1)));
   }
 
-  private static Field<byte[]> resultOfOutcome() {
+  /** Returns the first reported result of that job. It counts only while the effect is "yes". */
+  public static Field<byte[]> resultOfOutcome() {
     return field(
         select(OUTCOME.RESULT)
             .from(OUTCOME)

@@ -27,6 +27,8 @@ import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.Consequence;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkRevision;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -98,20 +100,23 @@ public final class BulkCommand {
 
           CommandBatch batch =
               new CommandBatch(stored.get(), command, scope, revisions, NotAppliedCheck.of(spec));
-          return context.dryRun() ? dryRun(batch) : batch.execute(context.dataSource());
+          return context.dryRun()
+              ? AutocommitConnection.with(
+                  context.dataSource(), "The command " + spec.kind(), c -> dryRun(c, batch))
+              : batch.execute(context.dataSource());
         });
   }
 
   /** Adds the jobs that a batch would change to the preview. */
-  private CommandResult dryRun(CommandBatch batch) {
+  private CommandResult dryRun(Connection connection, CommandBatch batch) throws SQLException {
     List<Change> changes = new ArrayList<>();
-    CommandResult result = batch.dryRun(context.dataSource(), changes::add);
+    CommandResult result = batch.dryRun(connection, changes::add);
     Map<WorkRevision, Consequence> eligible = new LinkedHashMap<>();
     for (Change change : changes) {
       WorkRevision job = WorkRevision.of(batch.scope(), change.workId(), change.previousRevision());
       eligible.put(job, batch.spec().consequence(change));
     }
-    preview.add(context, batch.command(), batch.scope(), eligible);
+    preview.add(connection, batch.command(), batch.scope(), eligible);
     return result;
   }
 

@@ -3,13 +3,16 @@ package dev.handofffence.internal.operations.command;
 import static dev.handofffence.generated.Tables.WORK_STATE;
 
 import dev.handofffence.internal.command.Command;
-import dev.handofffence.internal.operations.query.OperatorContext;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.operator.Consequence;
 import dev.handofffence.operator.Preview;
 import dev.handofffence.operator.WorkRevision;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -26,17 +29,16 @@ public final class Previews {
 
   /** Reads the labels of some jobs of one scope, and adds the jobs. */
   public void add(
-      OperatorContext context,
-      Command command,
-      String scope,
-      Map<WorkRevision, Consequence> found) {
+      Connection connection, Command command, String scope, Map<WorkRevision, Consequence> found)
+      throws SQLException {
     if (found.isEmpty()) {
       return;
     }
     Binds binds =
         command.bindJobs(scope, found.keySet().stream().map(WorkRevision::workId).toList());
     Map<UUID, String> labels = new HashMap<>();
-    for (Row row : context.query(ScopedSql.USE_SCOPE, BulkCommandSql.LABELS, binds)) {
+    Script read = Script.of(ScopedSql.USE_SCOPE, BulkCommandSql.LABELS);
+    for (Row row : RoundTrip.execute(connection, read, binds).of(BulkCommandSql.LABELS)) {
       labels.put(row.get(WORK_STATE.WORK_ID), row.get(BulkCommandSql.LABEL));
     }
     found.forEach(

@@ -10,6 +10,7 @@ import dev.handofffence.Problem;
 import dev.handofffence.internal.command.Command;
 import dev.handofffence.internal.command.CommandSpec;
 import dev.handofffence.internal.command.CommandSql;
+import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.jdbc.LockTimeouts;
 import dev.handofffence.internal.lifecycle.Cause;
 import dev.handofffence.internal.lifecycle.Change;
@@ -125,7 +126,13 @@ public record StoreFailovers(OperatorContext context) implements FailoverAdmin {
           }
           cleared += jobs.size();
           if (context.dryRun() && !jobs.isEmpty()) {
-            preview.add(context, command, scope, jobs);
+            AutocommitConnection.with(
+                context.dataSource(),
+                "A preview",
+                connection -> {
+                  preview.add(connection, command, scope, jobs);
+                  return jobs;
+                });
           }
         }
       }

@@ -3,6 +3,7 @@ package dev.handofffence.internal.operations.query;
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.WORK;
 
+import dev.handofffence.Effect;
 import dev.handofffence.internal.sql.Headers;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.store.ScopeKey;
@@ -12,6 +13,7 @@ import dev.handofffence.operator.WorkView;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** The application data of a job. */
 public record StoredContent(
@@ -34,9 +36,19 @@ public record StoredContent(
                 work.key(),
                 work.providerKey(),
                 row.get(WORK.PAYLOAD),
-                row.get(WorkDetailsSql.RESULT)),
+                storedResult(context, work, row)),
             Optional.ofNullable(description),
             DescriptionSql.labels(context, work)));
+  }
+
+  /** The job's current effect is costly to read, and only a late result depends on it. */
+  private static byte @Nullable [] storedResult(OperatorContext context, WorkView work, Row row) {
+    byte[] result = row.get(WorkDetailsSql.RESULT);
+    byte[] late = row.get(WorkDetailsSql.LATE_RESULT);
+    if (result != null || late == null) {
+      return result;
+    }
+    return WorkDetailsSql.details(context, work).work().effect() == Effect.YES ? late : null;
   }
 
   @Override

@@ -107,9 +107,8 @@ public final class WorkDetailsSql {
 
   private static final Script READ = Script.of(ScopedSql.USE_SCOPE, PERMITS, HISTORY, JOB);
 
-  static final Field<byte[]> RESULT =
-      LookupSql.result(
-          field(select(WORK_STATE.EFFECT).from(WORK_STATE).where(isBoundJob(WORK_STATE))));
+  static final Field<byte[]> RESULT = LookupSql.resultOfPermit().as("result");
+  static final Field<byte[]> LATE_RESULT = LookupSql.resultOfOutcome().as("late_result");
 
   /** Reads the row of a {@link StoredContent}. */
   public static final Statement CONTENT =
@@ -119,7 +118,8 @@ public final class WorkDetailsSql {
                   WORK.HEADERS,
                   CONTRACT.PAYLOAD_FORMAT,
                   CONTRACT.RESULT_FORMAT,
-                  RESULT)
+                  RESULT,
+                  LATE_RESULT)
               .from(WORK)
               .join(CONTRACT)
               .on(CONTRACT.CONTRACT_KEY.eq(WORK.CONTRACT_KEY))
