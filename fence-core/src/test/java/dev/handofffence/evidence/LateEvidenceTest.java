@@ -12,6 +12,7 @@ import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkDetails;
+import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkHistoryEntry;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
@@ -69,6 +70,26 @@ class LateEvidenceTest {
     assertThat(payment.sends).hasValue(1);
     assertThat(payment.work().result()).contains("ch_1");
     assertThat(payment.conflictKinds()).containsExactly(WorkConflict.Kind.UNEXPECTED_EFFECT);
+  }
+
+  @Test
+  void lateResult_isPartOfTheContentOnlyWhileTheEffectIsYes() {
+    Payment payment = new Payment(STORE, ProviderSafety.MANUAL_RESOLUTION);
+    Runnable respond = payment.blockInSend(WorkExit.succeeded("ch_1"));
+    payment.loseLease();
+    STORE.whileSendersSeemGone(() -> payment.resolve(Evidence.notApplied()));
+    payment.cancel();
+    var job = payment.details().work();
+    respond.run();
+
+    assertThat(STORE.operator().content(job).orElseThrow().result()).isPresent();
+
+    STORE
+        .operator()
+        .correct(WorkFilter.byId(job.workId()), Evidence.rejected("returned"), Payment.AUDIT);
+
+    assertThat(payment.work().effect()).isEqualTo(Effect.NO);
+    assertThat(STORE.operator().content(job).orElseThrow().result()).isEmpty();
   }
 
   @Test
