@@ -126,7 +126,7 @@ public record StoreFailovers(OperatorContext context) implements FailoverAdmin {
           }
           cleared += jobs.size();
           if (context.dryRun() && !jobs.isEmpty()) {
-            AutocommitConnection.with(
+            AutocommitConnection.withAnyIsolation(
                 context.dataSource(),
                 "A preview",
                 connection -> {
