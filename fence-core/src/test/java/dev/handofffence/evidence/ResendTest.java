@@ -455,6 +455,22 @@ class ResendTest {
   }
 
   @Test
+  void resendUnderAManualRelease_isNotSentAndCallsAPerson() {
+    permitResend(TIME_OUT);
+    shop.deploy(ProviderSafety.MANUAL_RESOLUTION);
+
+    for (int attempt = 2; attempt <= 25; attempt++) {
+      assertThat(shop.state(ORDER)).isEqualTo(WorkState.READY);
+      shop.advance(ofMinutes(65));
+      shop.run();
+      assertThat(shop.view(ORDER).attempt()).isEqualTo(attempt);
+    }
+
+    assertThat(shop.view(ORDER).needsAttention()).isTrue();
+    assertThat(shop.bank.requests(ORDER)).isOne();
+  }
+
+  @Test
   void followUpThatNoWorkerMakes_isReportedUntilAPersonErasesTheJob() {
     permitResend(TIME_OUT);
     shop.run();

@@ -72,8 +72,12 @@ record Unattended(Shop shop) {
     shop.oracle.observe();
   }
 
+  /** Each attempt brings a job closer to the repetition bound, even if its state stays the same. */
   private List<String> states() {
-    return shop.oracle.openOrders().stream().map(order -> Oracle.describe(job(order))).toList();
+    return shop.oracle.openOrders().stream()
+        .map(this::job)
+        .map(job -> Oracle.describe(job) + (job.needsAttention() ? "" : " " + job.attempt()))
+        .toList();
   }
 
   private void checkRemainingJobs(Deployment deployment, Alerts alerts) {
@@ -144,20 +148,30 @@ record Unattended(Shop shop) {
     shop.journal.countOnce(order, "unattended, left to a person: " + reason);
   }
 
-  /** Whether a job waits for one that is not ready, so that jobs cannot excuse each other. */
+  /** Whether a job waits for one that needs a person, so that jobs cannot excuse each other. */
   private boolean isBlocked(Order order) {
     return job(order).state() == WorkState.READY
+        && !cannotResend(order)
         && order.orderingKey.isPresent()
         && shop.oracle.openOrders().stream()
             .filter(it -> it.scope.equals(order.scope) && it.orderingKey.equals(order.orderingKey))
-            .anyMatch(it -> job(it).state() == WorkState.SUSPENDED);
+            .anyMatch(it -> job(it).state() == WorkState.SUSPENDED || cannotResend(it));
+  }
+
+  /** Whether an earlier release has permitted a resend that the current one cannot look up. */
+  private boolean cannotResend(Order order) {
+    return !order.deployment.reconciles()
+        && job(order).state() == WorkState.READY
+        && job(order).code().equals(Optional.of("lookup_failed"));
   }
 
   /** Returns why neither a worker nor a truthful reconciler can finish an order's job. */
   private Optional<String> obstacle(Order order) {
     Deployment deployment = order.deployment;
     WorkView job = job(order);
-    if (job.state() == WorkState.READY || job.state() == WorkState.LEASED) {
+    if (cannotResend(order)) {
+      return Optional.of("a resend needs a lookup, and the release has no reconciler");
+    } else if (job.state() == WorkState.READY || job.state() == WorkState.LEASED) {
       return Optional.empty();
     } else if (order.endpoints.stream().anyMatch(each -> each.safety() == MANUAL_RESOLUTION)) {
       return Optional.of("the job is resolved manually");
