@@ -38,6 +38,7 @@ final class EmbeddedServer implements Server {
     try {
       EmbeddedPostgres process =
           EmbeddedPostgres.builder()
+              .setPort(Ports.reserve())
               .setLocaleConfig("locale", "C")
               .setServerConfig("fsync", durability)
               .setServerConfig("full_page_writes", durability)

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -52,7 +51,7 @@ final class Pooler implements AutoCloseable {
    */
   static Pooler start(BaseDataSource server) {
     try {
-      int port = freePort();
+      int port = Ports.reserve();
       Path folder = Files.createTempDirectory("fence-pgbouncer");
       Path configuration = folder.resolve("pgbouncer.ini");
       Files.writeString(configuration, configuration(server, port));
@@ -101,12 +100,6 @@ final class Pooler implements AutoCloseable {
         ignore_startup_parameters = extra_float_digits
         """
         .formatted(server.getServerNames()[0], server.getPortNumbers()[0], port, server.getUser());
-  }
-
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return socket.getLocalPort();
-    }
   }
 
   private void awaitListening(Path folder) throws IOException {

@@ -3,8 +3,6 @@ package dev.handofffence.testing;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -32,11 +30,10 @@ public final class PostgresCluster implements AutoCloseable {
   private final Path binaries = findBinaries();
   private final Thread shutdownHook = new Thread(this::destroy, "postgres-cluster-stop");
   private final Path directory;
-  private final int port;
+  private final int port = Ports.reserve();
 
   private PostgresCluster() {
-    try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      port = socket.getLocalPort();
+    try {
       directory = Files.createTempDirectory("fence-cluster");
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -1,0 +1,44 @@
+package dev.handofffence.testing;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.BindException;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Reserves TCP ports for servers that bind them later, or again after a restart. An ephemeral port
+ * would not do, because the operating system can give it to another socket in the meantime.
+ */
+final class Ports {
+
+  /** The range lies below the ephemeral ports of Linux, macOS and Windows. */
+  private static final int FIRST = 20_000;
+
+  private static final int LAST = 29_999;
+
+  /** A UDP socket with the same number keeps other test JVMs from a port until this one exits. */
+  private static final List<DatagramSocket> RESERVATIONS = new ArrayList<>();
+
+  private Ports() {}
+
+  static synchronized int reserve() {
+    InetAddress loopback = InetAddress.getLoopbackAddress();
+    for (int port = FIRST; port <= LAST; port++) {
+      try {
+        RESERVATIONS.add(new DatagramSocket(port, loopback));
+        new ServerSocket(port, 1, loopback).close();
+        return port;
+      } catch (BindException e) {
+        // The port is reserved or in use.
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+    throw new IllegalStateException(
+        "No port is free; this JVM has reserved " + RESERVATIONS.size());
+  }
+}
