@@ -6,6 +6,7 @@ import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.Consequence;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.WorkerView;
+import dev.handofffence.testing.Ports;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -114,7 +115,7 @@ class AsynchronousPatroniIT extends Events {
   @Test
   void connectionsGoSilent() throws IOException {
     deploy(/* declaresSynchronous= */ false);
-    int port = Programs.freePort();
+    int port = Ports.reserve();
     Process proxy = startProxy(port);
     startWorkers(Cluster.url(port, database));
     cluster.startProxy(port, "-sf", Long.toString(proxy.pid()));
@@ -127,7 +128,7 @@ class AsynchronousPatroniIT extends Events {
   @Test
   void machineOfAWorkerVanishes() throws IOException {
     deploy(/* declaresSynchronous= */ false);
-    int port = Programs.freePort();
+    int port = Ports.reserve();
     Process proxy = startProxy(port);
     Process mortal = shop.startMortalWorker(Cluster.url(port, database));
     shop.takeOrders();

@@ -1,9 +1,9 @@
 package dev.handofffence.patroni;
 
 import static dev.handofffence.patroni.Programs.await;
-import static dev.handofffence.patroni.Programs.freePort;
 import static java.util.stream.Collectors.joining;
 
+import dev.handofffence.testing.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,10 +23,10 @@ final class Cluster implements AutoCloseable {
 
   final Programs programs;
   final List<Node> nodes = new ArrayList<>();
-  final int proxyPort = freePort();
-  final int poolerPort = freePort();
+  final int proxyPort = Ports.reserve();
+  final int poolerPort = Ports.reserve();
   private final boolean isSynchronous;
-  private final int etcdPort = freePort();
+  private final int etcdPort = Ports.reserve();
   private final Thread shutdownHook = new Thread(this::killNodes);
   Process proxy;
 
@@ -34,8 +34,8 @@ final class Cluster implements AutoCloseable {
   final class Node {
     final String name = "node" + nodes.size();
     final Path directory = programs.directory.resolve(name);
-    private final int port = freePort();
-    private final int apiPort = freePort();
+    private final int port = Ports.reserve();
+    private final int apiPort = Ports.reserve();
     Process patroni;
 
     void start() throws IOException {
@@ -106,7 +106,7 @@ final class Cluster implements AutoCloseable {
 
   Cluster start() throws IOException {
     String client = "http://127.0.0.1:" + etcdPort;
-    String peer = "http://127.0.0.1:" + freePort();
+    String peer = "http://127.0.0.1:" + Ports.reserve();
     programs.start(
         "etcd",
         "etcd",

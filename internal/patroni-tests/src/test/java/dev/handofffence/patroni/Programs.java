@@ -1,17 +1,12 @@
 package dev.handofffence.patroni;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.LockSupport;
@@ -21,7 +16,6 @@ import java.util.stream.Stream;
 final class Programs implements AutoCloseable {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(4);
-  private static final Set<Integer> PORTS = new HashSet<>();
 
   final Path directory;
   private final List<Process> started = new CopyOnWriteArrayList<>();
@@ -63,14 +57,6 @@ final class Programs implements AutoCloseable {
     run(
         Stream.concat(Stream.of("kill", "-" + signal), pids.stream().map(String::valueOf))
             .toList());
-  }
-
-  static synchronized int freePort() {
-    try (var socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return PORTS.add(socket.getLocalPort()) ? socket.getLocalPort() : freePort();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 
   /** Lets an outage or the traffic last for a given time. */

@@ -13,7 +13,7 @@ import java.util.List;
  * Reserves TCP ports for servers that bind them later, or again after a restart. An ephemeral port
  * would not do, because the operating system can give it to another socket in the meantime.
  */
-final class Ports {
+public final class Ports {
 
   /** The range lies below the ephemeral ports of Linux, macOS and Windows. */
   private static final int FIRST = 20_000;
@@ -25,7 +25,8 @@ final class Ports {
 
   private Ports() {}
 
-  static synchronized int reserve() {
+  /** Returns a port on the loopback address that is free and reserved for this JVM. */
+  public static synchronized int reserve() {
     InetAddress loopback = InetAddress.getLoopbackAddress();
     for (int port = FIRST; port <= LAST; port++) {
       try {
