@@ -200,7 +200,20 @@ from (
     select
       durable.work_state.work_id,
       durable.work_state.provider_key,
-      durable.scope.scope_id,
+      (array(
+        select (
+          select durable.scope.scope_id
+          from durable.scope
+          where durable.scope.scope_key = batch.scope_key
+        )
+        from unnest(cast(
+          :scope_keys
+          as bigint[]
+        )) as batch (scope_key)
+      ))[pg_catalog.array_position(cast(
+        :scope_keys
+        as bigint[]
+      ), examined.scope_key)] as scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
       durable.work_state.description,
@@ -315,8 +328,6 @@ from (
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
-      join durable.scope
-        on durable.scope.scope_key = durable.work_state.scope_key
     where (
       durable.work_state.scope_key = examined.scope_key
       and durable.work_state.work_id = examined.id
@@ -597,7 +608,20 @@ from (
     select
       durable.work_state.work_id,
       durable.work_state.provider_key,
-      durable.scope.scope_id,
+      (array(
+        select (
+          select durable.scope.scope_id
+          from durable.scope
+          where durable.scope.scope_key = batch.scope_key
+        )
+        from unnest(cast(
+          :scope_keys
+          as bigint[]
+        )) as batch (scope_key)
+      ))[pg_catalog.array_position(cast(
+        :scope_keys
+        as bigint[]
+      ), examined.scope_key)] as scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
       durable.work_state.description,
@@ -712,8 +736,6 @@ from (
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
-      join durable.scope
-        on durable.scope.scope_key = durable.work_state.scope_key
     where (
       durable.work_state.scope_key = examined.scope_key
       and durable.work_state.work_id = examined.id
@@ -981,7 +1003,20 @@ from (
     select
       durable.work_state.work_id,
       durable.work_state.provider_key,
-      durable.scope.scope_id,
+      (array(
+        select (
+          select durable.scope.scope_id
+          from durable.scope
+          where durable.scope.scope_key = batch.scope_key
+        )
+        from unnest(cast(
+          :scope_keys
+          as bigint[]
+        )) as batch (scope_key)
+      ))[pg_catalog.array_position(cast(
+        :scope_keys
+        as bigint[]
+      ), examined.scope_key)] as scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
       durable.work_state.description,
@@ -1096,8 +1131,6 @@ from (
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
-      join durable.scope
-        on durable.scope.scope_key = durable.work_state.scope_key
     where (
       durable.work_state.scope_key = examined.scope_key
       and durable.work_state.work_id = examined.id
@@ -1365,7 +1398,20 @@ from (
     select
       durable.work_state.work_id,
       durable.work_state.provider_key,
-      durable.scope.scope_id,
+      (array(
+        select (
+          select durable.scope.scope_id
+          from durable.scope
+          where durable.scope.scope_key = batch.scope_key
+        )
+        from unnest(cast(
+          :scope_keys
+          as bigint[]
+        )) as batch (scope_key)
+      ))[pg_catalog.array_position(cast(
+        :scope_keys
+        as bigint[]
+      ), examined.scope_key)] as scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
       durable.work_state.description,
@@ -1480,8 +1526,6 @@ from (
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
-      join durable.scope
-        on durable.scope.scope_key = durable.work_state.scope_key
     where (
       durable.work_state.scope_key = examined.scope_key
       and durable.work_state.work_id = examined.id
@@ -1765,7 +1809,20 @@ from (
     select
       durable.work_state.work_id,
       durable.work_state.provider_key,
-      durable.scope.scope_id,
+      (array(
+        select (
+          select durable.scope.scope_id
+          from durable.scope
+          where durable.scope.scope_key = batch.scope_key
+        )
+        from unnest(cast(
+          :scope_keys
+          as bigint[]
+        )) as batch (scope_key)
+      ))[pg_catalog.array_position(cast(
+        :scope_keys
+        as bigint[]
+      ), examined.scope_key)] as scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
       durable.work_state.description,
@@ -1880,8 +1937,6 @@ from (
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
-      join durable.scope
-        on durable.scope.scope_key = durable.work_state.scope_key
     where (
       durable.work_state.scope_key = examined.scope_key
       and durable.work_state.work_id = examined.id
@@ -2150,7 +2205,20 @@ from (
     select
       durable.work_state.work_id,
       durable.work_state.provider_key,
-      durable.scope.scope_id,
+      (array(
+        select (
+          select durable.scope.scope_id
+          from durable.scope
+          where durable.scope.scope_key = batch.scope_key
+        )
+        from unnest(cast(
+          :scope_keys
+          as bigint[]
+        )) as batch (scope_key)
+      ))[pg_catalog.array_position(cast(
+        :scope_keys
+        as bigint[]
+      ), examined.scope_key)] as scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
       durable.work_state.description,
@@ -2265,8 +2333,6 @@ from (
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
-      join durable.scope
-        on durable.scope.scope_key = durable.work_state.scope_key
     where (
       durable.work_state.scope_key = examined.scope_key
       and durable.work_state.work_id = examined.id
@@ -2534,7 +2600,20 @@ from (
     select
       durable.work_state.work_id,
       durable.work_state.provider_key,
-      durable.scope.scope_id,
+      (array(
+        select (
+          select durable.scope.scope_id
+          from durable.scope
+          where durable.scope.scope_key = batch.scope_key
+        )
+        from unnest(cast(
+          :scope_keys
+          as bigint[]
+        )) as batch (scope_key)
+      ))[pg_catalog.array_position(cast(
+        :scope_keys
+        as bigint[]
+      ), examined.scope_key)] as scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
       durable.work_state.description,
@@ -2649,8 +2728,6 @@ from (
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
-      join durable.scope
-        on durable.scope.scope_key = durable.work_state.scope_key
     where (
       durable.work_state.scope_key = examined.scope_key
       and durable.work_state.work_id = examined.id
@@ -2915,7 +2992,20 @@ from (
     select
       durable.work_state.work_id,
       durable.work_state.provider_key,
-      durable.scope.scope_id,
+      (array(
+        select (
+          select durable.scope.scope_id
+          from durable.scope
+          where durable.scope.scope_key = batch.scope_key
+        )
+        from unnest(cast(
+          :scope_keys
+          as bigint[]
+        )) as batch (scope_key)
+      ))[pg_catalog.array_position(cast(
+        :scope_keys
+        as bigint[]
+      ), examined.scope_key)] as scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
       durable.work_state.description,
@@ -3030,8 +3120,6 @@ from (
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
-      join durable.scope
-        on durable.scope.scope_key = durable.work_state.scope_key
     where (
       durable.work_state.scope_key = examined.scope_key
       and durable.work_state.work_id = examined.id
@@ -3290,7 +3378,20 @@ from (
     select
       durable.work_state.work_id,
       durable.work_state.provider_key,
-      durable.scope.scope_id,
+      (array(
+        select (
+          select durable.scope.scope_id
+          from durable.scope
+          where durable.scope.scope_key = batch.scope_key
+        )
+        from unnest(cast(
+          :scope_keys
+          as bigint[]
+        )) as batch (scope_key)
+      ))[pg_catalog.array_position(cast(
+        :scope_keys
+        as bigint[]
+      ), examined.scope_key)] as scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
       durable.work_state.description,
@@ -3405,8 +3506,6 @@ from (
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
-      join durable.scope
-        on durable.scope.scope_key = durable.work_state.scope_key
     where (
       durable.work_state.scope_key = examined.scope_key
       and durable.work_state.work_id = examined.id
@@ -3693,7 +3792,20 @@ from (
     select
       durable.work_state.work_id,
       durable.work_state.provider_key,
-      durable.scope.scope_id,
+      (array(
+        select (
+          select durable.scope.scope_id
+          from durable.scope
+          where durable.scope.scope_key = batch.scope_key
+        )
+        from unnest(cast(
+          :scope_keys
+          as bigint[]
+        )) as batch (scope_key)
+      ))[pg_catalog.array_position(cast(
+        :scope_keys
+        as bigint[]
+      ), examined.scope_key)] as scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
       durable.work_state.description,
@@ -3808,8 +3920,6 @@ from (
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
-      join durable.scope
-        on durable.scope.scope_key = durable.work_state.scope_key
     where (
       durable.work_state.scope_key = examined.scope_key
       and durable.work_state.work_id = examined.id
@@ -4077,7 +4187,20 @@ from (
     select
       durable.work_state.work_id,
       durable.work_state.provider_key,
-      durable.scope.scope_id,
+      (array(
+        select (
+          select durable.scope.scope_id
+          from durable.scope
+          where durable.scope.scope_key = batch.scope_key
+        )
+        from unnest(cast(
+          :scope_keys
+          as bigint[]
+        )) as batch (scope_key)
+      ))[pg_catalog.array_position(cast(
+        :scope_keys
+        as bigint[]
+      ), examined.scope_key)] as scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
       durable.work_state.description,
@@ -4192,8 +4315,6 @@ from (
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
-      join durable.scope
-        on durable.scope.scope_key = durable.work_state.scope_key
     where (
       durable.work_state.scope_key = examined.scope_key
       and durable.work_state.work_id = examined.id
@@ -4461,7 +4582,20 @@ from (
     select
       durable.work_state.work_id,
       durable.work_state.provider_key,
-      durable.scope.scope_id,
+      (array(
+        select (
+          select durable.scope.scope_id
+          from durable.scope
+          where durable.scope.scope_key = batch.scope_key
+        )
+        from unnest(cast(
+          :scope_keys
+          as bigint[]
+        )) as batch (scope_key)
+      ))[pg_catalog.array_position(cast(
+        :scope_keys
+        as bigint[]
+      ), examined.scope_key)] as scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
       durable.work_state.description,
@@ -4576,8 +4710,6 @@ from (
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
-      join durable.scope
-        on durable.scope.scope_key = durable.work_state.scope_key
     where (
       durable.work_state.scope_key = examined.scope_key
       and durable.work_state.work_id = examined.id
@@ -4845,7 +4977,20 @@ from (
     select
       durable.work_state.work_id,
       durable.work_state.provider_key,
-      durable.scope.scope_id,
+      (array(
+        select (
+          select durable.scope.scope_id
+          from durable.scope
+          where durable.scope.scope_key = batch.scope_key
+        )
+        from unnest(cast(
+          :scope_keys
+          as bigint[]
+        )) as batch (scope_key)
+      ))[pg_catalog.array_position(cast(
+        :scope_keys
+        as bigint[]
+      ), examined.scope_key)] as scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
       durable.work_state.description,
@@ -4960,8 +5105,6 @@ from (
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
-      join durable.scope
-        on durable.scope.scope_key = durable.work_state.scope_key
     where (
       durable.work_state.scope_key = examined.scope_key
       and durable.work_state.work_id = examined.id
@@ -5247,7 +5390,20 @@ from (
     select
       durable.work_state.work_id,
       durable.work_state.provider_key,
-      durable.scope.scope_id,
+      (array(
+        select (
+          select durable.scope.scope_id
+          from durable.scope
+          where durable.scope.scope_key = batch.scope_key
+        )
+        from unnest(cast(
+          :scope_keys
+          as bigint[]
+        )) as batch (scope_key)
+      ))[pg_catalog.array_position(cast(
+        :scope_keys
+        as bigint[]
+      ), examined.scope_key)] as scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
       durable.work_state.description,
@@ -5362,8 +5518,6 @@ from (
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
-      join durable.scope
-        on durable.scope.scope_key = durable.work_state.scope_key
     where (
       durable.work_state.scope_key = examined.scope_key
       and durable.work_state.work_id = examined.id
@@ -5631,7 +5785,20 @@ from (
     select
       durable.work_state.work_id,
       durable.work_state.provider_key,
-      durable.scope.scope_id,
+      (array(
+        select (
+          select durable.scope.scope_id
+          from durable.scope
+          where durable.scope.scope_key = batch.scope_key
+        )
+        from unnest(cast(
+          :scope_keys
+          as bigint[]
+        )) as batch (scope_key)
+      ))[pg_catalog.array_position(cast(
+        :scope_keys
+        as bigint[]
+      ), examined.scope_key)] as scope_id,
       durable.work_state.idempotency_key,
       durable.work_state.purged,
       durable.work_state.description,
@@ -5746,8 +5913,6 @@ from (
     from durable.work_state
       join durable.contract
         on durable.contract.contract_key = durable.work_state.contract_key
-      join durable.scope
-        on durable.scope.scope_key = durable.work_state.scope_key
     where (
       durable.work_state.scope_key = examined.scope_key
       and durable.work_state.work_id = examined.id

@@ -41,7 +41,13 @@ public final class LookupSql {
   private static final Param<String> CONTRACT_NAME = param("contract", SQLDataType.VARCHAR);
   private static final Param<String> KEY = param("key", SQLDataType.VARCHAR);
 
-  static final Field<byte[]> RESULT = result(WORK_STATE.EFFECT);
+  /**
+   * The encoded result, or null. It is in the applied permit, unless the success was reported after
+   * the job had finished.
+   */
+  static final Field<byte[]> RESULT =
+      coalesce(resultOfPermit(), when(WORK_STATE.EFFECT.eq(inline("yes")), resultOfOutcome()))
+          .as("result");
 
   /** Whether the job has no confirmed effect, and a failover has not been recorded yet. */
   public static final Field<Boolean> HAS_PENDING_FAILOVER =
@@ -148,15 +154,6 @@ public final class LookupSql {
         .of(FIND)
         .optional()
         .filter(row -> row.get(SCOPE.SCOPE_ID).equals(scope)); // two scopes can share a scope key
-  }
-
-  /**
-   * Returns the encoded result of the job in {@code work}, or null. It is in the applied permit,
-   * unless the success was reported after the job had finished.
-   */
-  private static Field<byte[]> result(Field<String> effect) {
-    return coalesce(resultOfPermit(), when(effect.eq(inline("yes")), resultOfOutcome()))
-        .as("result");
   }
 
   /** Returns the result in the applied permit of the job in {@code work}, or null. */

@@ -248,7 +248,7 @@ public final class SearchSql {
             .limit(PAGE_SIZE)
             .asTable("examined");
     Table<?> job =
-        WorkViewSql.selectJob(column(examined, scopeKey), column(examined, ID))
+        WorkViewSql.selectJobInBatch(column(examined, scopeKey), column(examined, ID))
             .offset(inline(0)) // prevents flattening into a join
             .asTable("job");
     Condition matches =

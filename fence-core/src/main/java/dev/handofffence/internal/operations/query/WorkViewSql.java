@@ -9,7 +9,12 @@ import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORKER;
 import static dev.handofffence.generated.Tables.WORK_STATE;
 import static dev.handofffence.internal.sql.Conditions.findsRow;
+import static dev.handofffence.internal.store.ScopedSql.BATCH_SCOPES;
+import static dev.handofffence.internal.store.ScopedSql.BATCH_SCOPE_KEY;
+import static dev.handofffence.internal.store.ScopedSql.BATCH_SCOPE_KEYS;
+import static dev.handofffence.internal.store.ScopedSql.isJob;
 import static dev.handofffence.internal.store.ScopedSql.isSameJob;
+import static org.jooq.impl.DSL.array;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
@@ -27,6 +32,7 @@ import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.store.LookupSql;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.WorkReader;
 import dev.handofffence.operator.LookupView;
 import dev.handofffence.operator.SuspendReason;
@@ -44,6 +50,7 @@ import org.jooq.Record;
 import org.jooq.Record1;
 import org.jooq.Select;
 import org.jooq.SelectConditionStep;
+import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
 
@@ -126,6 +133,9 @@ public final class WorkViewSql {
           HAS_FAILING_CALL,
           LookupSql.HAS_PENDING_FAILOVER);
 
+  private static final Table<?> JOBS =
+      WORK_STATE.join(CONTRACT).on(CONTRACT.CONTRACT_KEY.eq(WORK_STATE.CONTRACT_KEY));
+
   private WorkViewSql() {}
 
   /** Selects the {@link #COLUMNS} of one job, followed by any extra columns. */
@@ -133,12 +143,31 @@ public final class WorkViewSql {
       Field<Long> scopeKey, Field<UUID> workId, Field<?>... extraColumns) {
     return select(COLUMNS)
         .select(extraColumns)
-        .from(WORK_STATE)
-        .join(CONTRACT)
-        .on(CONTRACT.CONTRACT_KEY.eq(WORK_STATE.CONTRACT_KEY))
+        .from(JOBS)
         .join(SCOPE)
         .on(SCOPE.SCOPE_KEY.eq(WORK_STATE.SCOPE_KEY))
-        .where(WORK_STATE.SCOPE_KEY.eq(scopeKey).and(WORK_STATE.WORK_ID.eq(workId)));
+        .where(isJob(WORK_STATE, scopeKey, workId));
+  }
+
+  /**
+   * Like {@link #selectJob}, for a job in one of the {@link ScopedSql#BATCH_SCOPES}. Their names
+   * are read once for the whole query, instead of once for each job.
+   */
+  static SelectConditionStep<Record> selectJobInBatch(Field<Long> scopeKey, Field<UUID> workId) {
+    Field<String> name =
+        field(select(SCOPE.SCOPE_ID).from(SCOPE).where(SCOPE.SCOPE_KEY.eq(BATCH_SCOPE_KEY)));
+    Field<String> scopeId =
+        field(
+                "({0})[pg_catalog.array_position({1}, {2})]",
+                SCOPE.SCOPE_ID.getDataType(),
+                array(select(name).from(BATCH_SCOPES)),
+                BATCH_SCOPE_KEYS,
+                scopeKey)
+            .as(SCOPE.SCOPE_ID);
+    return select(
+            COLUMNS.stream().map(each -> each.equals(SCOPE.SCOPE_ID) ? scopeId : each).toList())
+        .from(JOBS)
+        .where(isJob(WORK_STATE, scopeKey, workId));
   }
 
   /** Converts rows that have the {@link #COLUMNS}, in order, with the current answers. */
