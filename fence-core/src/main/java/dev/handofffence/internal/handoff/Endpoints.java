@@ -27,7 +27,7 @@ final class Endpoints {
   private final Set<String> knownUrls = ConcurrentHashMap.newKeySet();
 
   /** Whether the data source's endpoints have been added to {@link #allowed}. */
-  private boolean discovered;
+  private volatile boolean discovered;
 
   Endpoints(DataSource runtime, Set<Endpoint> additional) {
     this.runtime = runtime;
@@ -41,7 +41,13 @@ final class Endpoints {
    *
    * @throws FenceException DUR103 if no connection is available
    */
-  synchronized void discover() {
+  void discover() {
+    if (!discovered) { // every attempt calls this, so avoid the monitor
+      discoverOnce();
+    }
+  }
+
+  private synchronized void discoverOnce() {
     if (discovered) {
       return;
     }
