@@ -21,6 +21,9 @@ public final class Benchmarks {
   static final String URL_VARIABLE = "FENCE_BENCH_JDBC_URL";
   static final Path OUTPUT = Path.of("target", "benchmarks");
 
+  /** If a workload is selected alone, one round leaves most of the JIT compilation undone. */
+  private static final int WARM_UPS_FOR_A_BOUND = 3;
+
   private final boolean shortMode = Boolean.getBoolean("bench.short");
   private final double scale = scale();
   private final String page = option("page", "");
@@ -149,10 +152,12 @@ public final class Benchmarks {
         var runtime = Database.pool(database.url(database.roles.runtime()), Database.POOL_SIZE);
         var dispatcher = Database.pool(database.url(database.roles.dispatcher()), 4)) {
       Pools restricted = new Pools(pool, runtime, dispatcher);
-      for (int round = shortMode ? 1 : 0; round <= rounds(true); round++) {
+      for (int round = shortMode ? 1 : 1 - WARM_UPS_FOR_A_BOUND; round <= rounds(true); round++) {
         for (Workload workload : Workload.values()) {
+          boolean hasBound = workload.minimumRatio() > 0;
           if (canRun(workload)
-              && round <= rounds(workload.minimumRatio() > 0)
+              && (round >= 0 || hasBound)
+              && round <= rounds(hasBound)
               && (isSelected(workload.key())
                   || (isSelected("throughput") && workload.measuresThroughput()))) {
             Pools pools = workload == Workload.RESTRICTED_ROLE ? restricted : Pools.of(pool);
@@ -165,8 +170,8 @@ public final class Benchmarks {
 
   /**
    * Runs one round of a workload, which means measuring it once on each library under comparison.
-   * The order of the libraries changes from round to round. Round 0 is the warm-up and is left out
-   * of the report.
+   * The order of the libraries changes from round to round. The rounds before 1 are the warm-up and
+   * are left out of the report.
    */
   private void compare(Pools pools, Workload workload, int round) throws Exception {
     List<Library> order = new ArrayList<>(workload.libraries());
@@ -180,7 +185,7 @@ public final class Benchmarks {
           sample.profile());
       System.out.printf(
           "%-8s %-17s %-15s %,7.0f jobs/s%n",
-          round == 0 ? "warm-up" : "round " + round,
+          round <= 0 ? "warm-up" : "round " + round,
           workload.key(),
           library.title,
           sample.jobsPerSecond());
