@@ -431,7 +431,7 @@ BEGIN
             THEN 'the completion callback is pending'
         WHEN (SELECT durable.awaits_follow_up(w.follow_up_at) FROM durable.work w
               WHERE w.scope_key = scope AND w.work_id = job)
-            THEN 'the job was sent twice, and its follow-up lookup is pending'
+            THEN 'the job may have been sent twice, and its follow-up lookup is pending'
         WHEN EXISTS (SELECT FROM durable.conflict c WHERE c.scope_key = scope AND c.work_id = job)
             THEN CASE (SELECT w.effect FROM durable.work w WHERE w.scope_key = scope AND w.work_id = job)
                      WHEN 'unknown' THEN 'the effect is disputed, so the job must be resolved first'
@@ -491,7 +491,7 @@ BEGIN
             WHEN EXISTS (SELECT FROM durable.work w
                          WHERE w.follow_up_at IS NOT NULL
                            AND (w.scope_key = scope AND durable.awaits_follow_up(w.follow_up_at)) IS TRUE)
-                THEN 'a job was sent twice, and its follow-up lookup is pending'
+                THEN 'a job may have been sent twice, and its follow-up lookup is pending'
             WHEN EXISTS (SELECT FROM durable.conflict c WHERE c.scope_key = scope)
                 THEN 'a conflict is still open; resolve its job if the effect is disputed, or else acknowledge it'
             WHEN EXISTS (SELECT FROM durable.finished_work w WHERE w.scope_key = scope AND w.needs_attention)

@@ -106,7 +106,7 @@ CREATE TABLE durable.reconciler
 );
 
 COMMENT ON TABLE durable.reconciler IS
-    'The contracts that have a reconciler. It affects the status of their jobs, and never their effect.';
+    'The contracts that have a reconciler. It affects the status and follow-ups of their jobs, not their effect.';
 COMMENT ON COLUMN durable.reconciler.lookup_delay IS 'Null if the delay is unbounded.';
 
 -- Workers call this function regularly. A worker without a reconciler removes its declaration unless a live worker

@@ -32,7 +32,8 @@ select
   found.blocked,
   found.ordering_position,
   found.ordering_key,
-  found.has_reconciler
+  found.has_reconciler,
+  found.has_lookup_delay
 from
   unnest(cast(
     :job_scope_key
@@ -97,7 +98,21 @@ from
           order by durable.worker.heartbeat_at desc
           fetch next 1 rows only
         )
-      end as has_reconciler
+      end as has_reconciler,
+      case
+        when (
+          durable.dispatch.has_outcome
+          or durable.dispatch.effect <> cast('no' as durable.effect)
+        ) then (
+          select (durable.reconciler.lookup_delay is not null)
+          from durable.reconciler
+          where durable.reconciler.contract_name = (
+            select durable.contract.name
+            from durable.contract
+            where durable.contract.contract_key = durable.dispatch.contract_key
+          )
+        )
+      end as has_lookup_delay
     from durable.dispatch
     where (
       durable.dispatch.scope_key = job.scope_key

@@ -115,7 +115,7 @@ public sealed interface Cause {
     }
   }
 
-  /** A webhook or a reconciler has reported something about one operation, or a success. */
+  /** A webhook or a reconciler has reported something about one operation, or about the job. */
   record Reported(Fact fact) implements Cause {
 
     @Override
@@ -191,7 +191,7 @@ public sealed interface Cause {
       return (ledger.effect() != Effect.YES || namesSuccess)
           && ledger
               .attempts()
-              .filter(ledger.guesses::excuses)
+              .filter(each -> each.isOpen() || ledger.guesses.excuses(each))
               .allMatch(each -> asked.reaches(each.declared()));
     }
   }

@@ -89,7 +89,7 @@ public record Fact(
         kind, source, generation, newRevision, reference, code, result, declaration, failover);
   }
 
-  Fact about(@Nullable String operation) {
+  public Fact about(@Nullable String operation) {
     return new Fact(
         kind, source, generation, revision, operation, code, result, declaration, failover);
   }

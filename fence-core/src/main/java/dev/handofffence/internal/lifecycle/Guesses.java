@@ -4,6 +4,7 @@ import static dev.handofffence.internal.lifecycle.Fact.only;
 import static java.util.Comparator.comparingInt;
 import static java.util.Objects.requireNonNullElse;
 
+import dev.handofffence.ProviderSafety;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -130,8 +131,28 @@ final class Guesses {
                         .noneMatch(guess -> hasAnswerBetween(attempt, guess.revision())));
   }
 
+  /**
+   * Whether a failover may have lost the resend. It can have lost the lookup too, so any attempt
+   * counts that had ended unanswered before a loss, and that no key covers until the given time.
+   */
+  boolean mayHaveLostResend(Instant now) {
+    return !hasResent()
+        && requests.stream()
+            .filter(each -> each.isOpen() && !each.isLoss())
+            .filter(each -> each.declared().safety() != ProviderSafety.MANUAL_RESOLUTION)
+            .anyMatch(attempt -> hasUncoveredLossAfter(attempt, now));
+  }
+
+  private boolean hasUncoveredLossAfter(Request attempt, Instant now) {
+    return requests.stream()
+        .filter(each -> each.isLoss() && each.endedAt() > attempt.endedAt())
+        .anyMatch(loss -> !now.isBefore(coveredUntil(loss.declared(), attempt)));
+  }
+
+  /** Whether an attempt is the resend, or a retry after it that relies on the same guess. */
   boolean isResend(Declaration attempt) {
-    return !hasResent() && !missedAttempts().stream().allMatch(each -> covers(attempt, each));
+    return (!hasResent() || (!isResendOpen() && needsFollowUp()))
+        && !missedAttempts().stream().allMatch(each -> covers(attempt, each));
   }
 
   /** Returns from when an attempt with the given declaration is the resend, if it can be. */

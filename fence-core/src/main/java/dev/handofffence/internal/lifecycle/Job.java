@@ -36,6 +36,8 @@ public final class Job {
    * @param route null if the store has no record of a claim for the job's contract and scope
    * @param hasReconciler whether a worker has a reconciler for the contract; read only in a replay
    *     period
+   * @param hasLookupDelay whether the contract has a reconciler with a bounded delay, which can
+   *     permit a resend; read only if the job is ambiguous or has an outcome
    * @param hasCallback false if the contract is known to have no completion callback
    * @param awaitsCallback whether the job has a completion event
    */
@@ -46,6 +48,7 @@ public final class Job {
       boolean isPurged,
       boolean isScopeDisabled,
       boolean hasReconciler,
+      boolean hasLookupDelay,
       boolean hasCallback,
       boolean awaitsCallback) {}
 
@@ -124,6 +127,7 @@ public final class Job {
             context.isPurged(),
             context.isScopeDisabled(),
             context.hasReconciler(),
+            context.hasLookupDelay(),
             context.hasCallback(),
             context.awaitsCallback());
     return new Job(identity, assumed, row, facts);
@@ -153,7 +157,14 @@ public final class Job {
     return ledger().isAccountedFor(reference);
   }
 
-  /** Whether a new attempt with this declaration is the resend (protocol section 7). */
+  /** Whether the job is still leased to a claim, and no earlier request can have an effect. */
+  public boolean hasNoEffectBefore(int generation) {
+    return row.is(WorkState.LEASED)
+        && row.generation == generation
+        && ledger().effect() == Effect.NO;
+  }
+
+  /** Whether only an empty lookup permits an attempt with this declaration (protocol section 7). */
   public boolean isResend(Declaration attempt) {
     return ledger().guesses.isResend(attempt);
   }

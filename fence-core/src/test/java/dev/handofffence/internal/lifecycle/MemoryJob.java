@@ -223,7 +223,7 @@ record MemoryJob(Job job) {
 
   private static Job.Context context(
       Instant now, FailoverLog failoverLog, boolean isScopeDisabled) {
-    return new Job.Context(now, failoverLog, null, false, isScopeDisabled, true, true, false);
+    return new Job.Context(now, failoverLog, null, false, isScopeDisabled, true, true, true, false);
   }
 
   static <T> List<T> concat(List<T> first, List<T> second) {

@@ -1,0 +1,178 @@
+package dev.handofffence.evidence;
+
+import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
+import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
+import static dev.handofffence.WorkState.FAILED;
+import static dev.handofffence.WorkState.READY;
+import static dev.handofffence.WorkState.SUCCEEDED;
+import static dev.handofffence.evidence.Bank.Reply.DECLINE;
+import static dev.handofffence.evidence.Bank.Reply.PAY_THEN_TIME_OUT;
+import static dev.handofffence.evidence.Shop.ORDER;
+import static dev.handofffence.operator.WorkConflict.Kind.DUPLICATE_EFFECT;
+import static java.time.Duration.ofDays;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.Effect;
+import dev.handofffence.Evidence;
+import dev.handofffence.WorkExit;
+import dev.handofffence.operator.WorkFilter;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests the lookups around a resend when a failover, a decline or a retry intervenes. */
+class InterruptedResendTest {
+
+  @AutoClose private final Shop shop = new Shop();
+
+  /** While the bank has only queued the first transfer, its search does not show it. */
+  private volatile boolean isFirstQueued = true;
+
+  @BeforeEach
+  void useTheDocumentedReconciler() {
+    shop.deploy(RECONCILE_BEFORE_RETRY);
+    shop.reconciles = true;
+    shop.reconciler =
+        (work, cancellation) ->
+            Evidence.allOf(
+                shop.bank.search(work.providerKey()).stream()
+                    .skip(isFirstQueued ? 1 : 0)
+                    .map(Shop::evidence)
+                    .toList());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void resendThatAFailoverLost_isFollowedUp(boolean losesTheEmptyLookup) {
+    shop.attempt(ORDER, PAY_THEN_TIME_OUT);
+    if (losesTheEmptyLookup) {
+      shop.disconnectStandby();
+    }
+    shop.runLater();
+    if (!losesTheEmptyLookup) {
+      shop.disconnectStandby();
+    }
+    shop.run();
+    assertThat(shop.bank.charges(ORDER)).isEqualTo(2);
+
+    shop.failOver();
+    shop.webhook(shop.bank.operations(ORDER).get(1));
+    assertThat(shop.state(ORDER)).isEqualTo(SUCCEEDED);
+    isFirstQueued = false;
+    shop.settle();
+
+    assertThat(shop.conflicts(ORDER)).containsExactly(DUPLICATE_EFFECT);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void retryBeforeTheFollowUpOfADeclinedResend_isLookedUpFirst(boolean keepsKeys) {
+    missKeyedRequestUntilItsKeyExpires();
+    shop.deploy(keepsKeys ? PROVIDER_KEYED : RECONCILE_BEFORE_RETRY);
+    shop.bank.reply(ORDER, DECLINE);
+    shop.run();
+    assertThat(shop.state(ORDER)).isEqualTo(FAILED);
+
+    isFirstQueued = false;
+    shop.retry(shop.byId(ORDER).includingRejected());
+    if (keepsKeys) {
+      shop.advance(ofDays(2));
+    }
+    shop.settle();
+
+    assertThat(shop.bank.charges(ORDER)).isOne();
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
+  }
+
+  @Test
+  void declineThatAppearsBeforeAKeyedResend_canBeRetried() {
+    missKeyedRequestUntilItsKeyExpires();
+    shop.bank.first(ORDER).decline();
+    isFirstQueued = false;
+    shop.settle();
+    assertThat(shop.work(ORDER).code()).contains("card_declined");
+
+    shop.retry(shop.byId(ORDER).includingRejected());
+    shop.settle();
+
+    assertThat(shop.bank.charges(ORDER)).isOne();
+  }
+
+  @Test
+  void declineThatAppearsBeforeAKeyedResend_isNotRetriedWithoutConsent() {
+    missKeyedRequestUntilItsKeyExpires();
+    shop.bank.first(ORDER).decline();
+    isFirstQueued = false;
+    shop.settle();
+    assertThat(shop.state(ORDER)).isEqualTo(FAILED);
+
+    shop.retry(shop.byId(ORDER));
+
+    assertThat(shop.state(ORDER)).isEqualTo(FAILED);
+  }
+
+  @Test
+  void declineThatAppearsBeforeAKeyedResend_doesNotAnswerTheRetry() {
+    missKeyedRequestUntilItsKeyExpires();
+    var decline = Shop.evidence(shop.bank.first(ORDER).decline());
+    shop.reconciler = (work, cancellation) -> decline;
+    shop.settle();
+
+    shop.deploy(RECONCILE_BEFORE_RETRY);
+    shop.bank.reply(ORDER, PAY_THEN_TIME_OUT);
+    shop.retry(shop.byId(ORDER).includingRejected());
+    shop.run();
+    shop.runLater();
+
+    assertThat(shop.bank.charges(ORDER)).isOne();
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+  }
+
+  @Test
+  void keyedResendThatAFailoverLost_isFollowedUp() {
+    missKeyedRequestUntilItsKeyExpires();
+    shop.disconnectStandby();
+    shop.run();
+    shop.failOver();
+    shop.webhook(shop.bank.operations(ORDER).get(1));
+
+    isFirstQueued = false;
+    shop.settle();
+
+    assertThat(shop.conflicts(ORDER)).containsExactly(DUPLICATE_EFFECT);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void lossWithoutAResend_callsNobody(boolean reconciles) {
+    shop.reconciles = reconciles;
+    shop.attempt(ORDER, PAY_THEN_TIME_OUT);
+    shop.rotateEpoch();
+    shop.webhook(shop.bank.first(ORDER));
+
+    isFirstQueued = false;
+    shop.settle();
+    shop.advance(ofDays(2));
+
+    assertThat(shop.conflicts(ORDER)).isEmpty();
+    assertThat(shop.store.operator().failingCalls(WorkFilter.all(), 10)).isEmpty();
+  }
+
+  private void missKeyedRequestUntilItsKeyExpires() {
+    shop.deploy(PROVIDER_KEYED);
+    shop.enqueue(ORDER);
+    shop.run(
+        work ->
+            work.handOff(tx -> true)
+                .thenSend(
+                    key -> {
+                      shop.bank.create(ORDER, key, Bank.Status.PAID);
+                      return WorkExit.reconcile("stored_error");
+                    }));
+    shop.runLater();
+    assertThat(shop.state(ORDER)).isEqualTo(READY);
+    shop.advance(ofDays(2));
+  }
+}
