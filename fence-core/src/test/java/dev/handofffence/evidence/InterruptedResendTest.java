@@ -1,5 +1,6 @@
 package dev.handofffence.evidence;
 
+import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
 import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
 import static dev.handofffence.WorkState.FAILED;
@@ -9,17 +10,22 @@ import static dev.handofffence.evidence.Bank.Reply.DECLINE;
 import static dev.handofffence.evidence.Bank.Reply.PAY_THEN_TIME_OUT;
 import static dev.handofffence.evidence.Shop.ORDER;
 import static dev.handofffence.operator.WorkConflict.Kind.DUPLICATE_EFFECT;
+import static dev.handofffence.operator.WorkConflict.Kind.POSSIBLE_DUPLICATE;
 import static java.time.Duration.ofDays;
+import static java.time.Duration.ofHours;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
+import dev.handofffence.LookupDelay;
 import dev.handofffence.WorkExit;
 import dev.handofffence.operator.WorkFilter;
+import java.util.Optional;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the lookups around a resend when a failover, a decline or a retry intervenes. */
@@ -80,6 +86,81 @@ class InterruptedResendTest {
     if (keepsKeys) {
       shop.advance(ofDays(2));
     }
+    shop.settle();
+
+    assertThat(shop.bank.charges(ORDER)).isOne();
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+  void declineOfTheResend_doesNotAnswerTheFirstRequest(boolean keepsKeys, boolean lookupNamesIt) {
+    missKeyedRequestUntilItsKeyExpires();
+    shop.deploy(keepsKeys ? PROVIDER_KEYED : RECONCILE_BEFORE_RETRY);
+    shop.runAndReport(Bank.Status.DECLINED, WorkExit.rejected("card_declined"));
+    assertThat(shop.state(ORDER)).isEqualTo(FAILED);
+    var documented = shop.reconciler;
+    if (!lookupNamesIt) {
+      shop.reconciler = (work, cancellation) -> Evidence.rejected("card_declined");
+    }
+
+    shop.retry(shop.byId(ORDER).includingRejected());
+    shop.advance(ofDays(2));
+    shop.run();
+    shop.reconciler = documented;
+    isFirstQueued = false;
+    shop.settle();
+
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
+    assertThat(shop.bank.charges(ORDER)).isEqualTo(2);
+    assertThat(shop.conflicts(ORDER)).contains(DUPLICATE_EFFECT);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"no reconciler", "no bound", "another account"})
+  void lostResendThatTheNextReleaseCannotCheck_callsAPerson(String release) {
+    shop.attempt(ORDER, PAY_THEN_TIME_OUT);
+    shop.runLater();
+    shop.disconnectStandby();
+    shop.run();
+    shop.failOver();
+    var documented = shop.reconciler;
+    shop.reconciler = (work, cancellation) -> Evidence.unknown();
+    switch (release) {
+      case "no reconciler" -> shop.deploy(MANUAL_RESOLUTION);
+      case "no bound" -> shop.lookupDelay = LookupDelay.unbounded();
+      default -> shop.account = Optional.of(Shop.OTHER_ACCOUNT);
+    }
+    shop.runLater();
+
+    shop.webhook(shop.bank.operations(ORDER).get(1));
+    shop.reconciler = documented;
+    shop.advance(ofDays(2));
+    shop.settle();
+
+    assertThat(shop.bank.charges(ORDER)).isEqualTo(2);
+    if (release.equals("no reconciler")) {
+      assertThat(shop.store.operator().failingCalls(WorkFilter.all(), 10)).hasSize(1);
+    } else {
+      assertThat(shop.conflicts(ORDER)).containsExactly(POSSIBLE_DUPLICATE);
+    }
+  }
+
+  @Test
+  void leaseThatEndsDuringTheLookup_sendsNothing() {
+    shop.attempt(ORDER, PAY_THEN_TIME_OUT);
+    shop.runLater();
+    var documented = shop.reconciler;
+    shop.reconciler =
+        (work, cancellation) -> {
+          var evidence = documented.reconcile(work, cancellation);
+          if (isFirstQueued) {
+            isFirstQueued = false;
+            shop.advance(ofHours(1));
+          }
+          return evidence;
+        };
+
     shop.settle();
 
     assertThat(shop.bank.charges(ORDER)).isOne();
@@ -163,14 +244,7 @@ class InterruptedResendTest {
   private void missKeyedRequestUntilItsKeyExpires() {
     shop.deploy(PROVIDER_KEYED);
     shop.enqueue(ORDER);
-    shop.run(
-        work ->
-            work.handOff(tx -> true)
-                .thenSend(
-                    key -> {
-                      shop.bank.create(ORDER, key, Bank.Status.PAID);
-                      return WorkExit.reconcile("stored_error");
-                    }));
+    shop.runAndReport(Bank.Status.PAID, WorkExit.reconcile("stored_error"));
     shop.runLater();
     assertThat(shop.state(ORDER)).isEqualTo(READY);
     shop.advance(ofDays(2));

@@ -336,14 +336,7 @@ class ResendTest {
       ProviderSafety before, ProviderSafety after, @Nullable Duration newWindow, Duration wait) {
     shop.deploy(before);
     shop.enqueue(ORDER);
-    shop.run(
-        work ->
-            work.handOff(tx -> true)
-                .thenSend(
-                    key -> {
-                      shop.bank.create(ORDER, key, Bank.Status.PAID);
-                      return WorkExit.reconcile("stored_error");
-                    }));
+    shop.runAndReport(Bank.Status.PAID, WorkExit.reconcile("stored_error"));
     shop.runLater();
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.NO);
 

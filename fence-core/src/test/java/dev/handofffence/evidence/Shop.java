@@ -460,6 +460,21 @@ final class Shop implements AutoCloseable {
     assertThat(worker(executor).runOnce(maxJobs, TIMEOUT).stoppedBy()).isEmpty();
   }
 
+  /** Runs a worker whose request creates an operation, and ends with an exit of its own. */
+  void runAndReport(Bank.Status status, WorkExit<String> exit) {
+    var definition =
+        WorkDefinition.of(deployed)
+            .execute(
+                work ->
+                    work.handOff(tx -> true)
+                        .thenSend(
+                            key -> {
+                              bank.create(work.payload(), key, status);
+                              return exit;
+                            }));
+    run(definition.reconcile(lookupDelay, reconciler), 100);
+  }
+
   Worker startWorker() {
     return worker(executor(reconciles, () -> {})).start();
   }

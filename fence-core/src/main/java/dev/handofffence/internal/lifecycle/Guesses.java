@@ -134,11 +134,13 @@ final class Guesses {
   /**
    * Whether a failover may have lost the resend. It can have lost the lookup too, so any attempt
    * counts that had ended unanswered before a loss, and that no key covers until the given time.
+   *
+   * @param canGuess whether the contract's reconciler can have made a guess that is not on record
    */
-  boolean mayHaveLostResend(Instant now) {
+  boolean mayHaveLostResend(Instant now, boolean canGuess) {
     return !hasResent()
         && requests.stream()
-            .filter(each -> each.isOpen() && !each.isLoss())
+            .filter(each -> each.isOpen() && !each.isLoss() && (canGuess || missed(each)))
             .filter(each -> each.declared().safety() != ProviderSafety.MANUAL_RESOLUTION)
             .anyMatch(attempt -> hasUncoveredLossAfter(attempt, now));
   }

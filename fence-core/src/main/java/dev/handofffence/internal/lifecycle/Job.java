@@ -169,6 +169,11 @@ public final class Job {
     return ledger().guesses.isResend(attempt);
   }
 
+  /** Whether the job has sent the one request that an empty lookup permits. */
+  public boolean hasResent() {
+    return ledger().guesses.hasResent();
+  }
+
   Instant now() {
     return context.now();
   }
