@@ -146,6 +146,39 @@ class InterruptedResendTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+  void requestThatAnOldDeclineHasClosed_isLookedUpAroundARetry(
+      boolean attemptNamesIt, boolean appearsBeforeTheRetry) {
+    shop.enqueue(ORDER);
+    if (attemptNamesIt) {
+      shop.bank.reply(ORDER, DECLINE);
+      shop.run();
+    } else {
+      shop.runAndReport(Bank.Status.DECLINED, WorkExit.rejected("card_declined"));
+    }
+    var documented = shop.reconciler;
+    Evidence<String> oldDecline =
+        attemptNamesIt ? Evidence.rejected("card_declined") : Shop.evidence(shop.bank.first(ORDER));
+    shop.reconciler =
+        (work, cancellation) ->
+            isFirstQueued ? oldDecline : documented.reconcile(work, cancellation);
+    shop.bank.reply(ORDER, PAY_THEN_TIME_OUT);
+    shop.retry(shop.byId(ORDER).includingRejected());
+    shop.settle();
+    assertThat(shop.state(ORDER)).isEqualTo(FAILED);
+
+    isFirstQueued = !appearsBeforeTheRetry;
+    shop.retry(shop.byId(ORDER).includingRejected());
+    shop.run();
+    isFirstQueued = false;
+    shop.settle();
+
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
+    assertThat(shop.bank.charges(ORDER)).isEqualTo(appearsBeforeTheRetry ? 1 : 2);
+    assertThat(shop.conflicts(ORDER).contains(DUPLICATE_EFFECT)).isEqualTo(!appearsBeforeTheRetry);
+  }
+
   @Test
   void leaseThatEndsDuringTheLookup_sendsNothing() {
     shop.attempt(ORDER, PAY_THEN_TIME_OUT);

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.lifecycle;
 
+import static dev.handofffence.internal.lifecycle.Fact.Source.RECONCILER;
 import static dev.handofffence.internal.lifecycle.Fact.only;
 import static java.util.Comparator.comparingInt;
 import static java.util.Objects.requireNonNullElse;
@@ -9,6 +10,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -121,14 +123,59 @@ final class Guesses {
     return !missed(open) || hasAnswerBetween(open, Integer.MAX_VALUE);
   }
 
-  /** Whether no lookup has checked, after the resend's answer, the guess that permitted it. */
+  /** Whether the job has sent a request that relies on a guess or a doubtful rejection. */
   boolean needsFollowUp() {
+    return isResendUnchecked() || doubtfullyRejected().anyMatch(this::wasSentAgain);
+  }
+
+  /**
+   * Whether no lookup has checked, after the resend's answer, the guess that permitted it. The
+   * missed attempt may have reported its timeout only after that guess.
+   */
+  private boolean isResendUnchecked() {
     return hasResent()
-        && missedAttempts().stream()
+        && requests.stream()
+            .filter(each -> each.isOpen() && !each.isLoss())
+            .filter(each -> guesses.stream().anyMatch(guess -> guess.rulesOut(each.firstReport())))
             .anyMatch(
                 attempt ->
                     guessesAbout(attempt).stream()
                         .noneMatch(guess -> hasAnswerBetween(attempt, guess.revision())));
+  }
+
+  /**
+   * Returns the unanswered attempts that only a reconciler's rejection has closed, although that
+   * can be the rejection of an earlier attempt. The lookup would then have missed them.
+   */
+  private Stream<Request> doubtfullyRejected() {
+    if (proofs.isEmpty()) {
+      return Stream.empty();
+    }
+    return attempts()
+        .filter(each -> each.isRuledOut() && !each.isAnswered() && each.answeredBy() == null)
+        .filter(each -> attempts().anyMatch(earlier -> isUncoveredRepeat(each, earlier)))
+        .filter(
+            each ->
+                proofs.stream()
+                    .filter(proof -> proof.rulesOut(each.report()))
+                    .allMatch(proof -> proof.isRejection() && proof.source() == RECONCILER));
+  }
+
+  private boolean wasSentAgain(Request attempt) {
+    return attempts().anyMatch(later -> isUncoveredRepeat(later, attempt));
+  }
+
+  private boolean isUncoveredRepeat(Request later, Request earlier) {
+    return later.endedAt() > earlier.endedAt() && !covers(later.declared(), earlier);
+  }
+
+  private Stream<Request> attempts() {
+    return requests.stream().filter(each -> !each.isLoss());
+  }
+
+  /** Whether the lookup before an attempt cannot tell a new rejection from an old one. */
+  boolean expectsOldRejection() {
+    return hasResent() || doubtfullyRejected().findAny().isPresent();
   }
 
   /**
@@ -151,10 +198,14 @@ final class Guesses {
         .anyMatch(loss -> !now.isBefore(coveredUntil(loss.declared(), attempt)));
   }
 
-  /** Whether an attempt is the resend, or a retry after it that relies on the same guess. */
+  /**
+   * Whether an attempt is the resend, or a retry that relies on its guess or a doubtful rejection.
+   */
   boolean isResend(Declaration attempt) {
-    return (!hasResent() || (!isResendOpen() && needsFollowUp()))
-        && !missedAttempts().stream().allMatch(each -> covers(attempt, each));
+    boolean reliesOnGuess =
+        (!hasResent() || (!isResendOpen() && isResendUnchecked()))
+            && !missedAttempts().stream().allMatch(each -> covers(attempt, each));
+    return reliesOnGuess || !doubtfullyRejected().allMatch(each -> covers(attempt, each));
   }
 
   /** Returns from when an attempt with the given declaration is the resend, if it can be. */

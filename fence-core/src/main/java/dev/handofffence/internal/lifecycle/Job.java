@@ -169,9 +169,9 @@ public final class Job {
     return ledger().guesses.isResend(attempt);
   }
 
-  /** Whether the job has sent the one request that an empty lookup permits. */
-  public boolean hasResent() {
-    return ledger().guesses.hasResent();
+  /** Whether the lookup before an attempt cannot tell a new rejection from an old one. */
+  public boolean expectsOldRejection() {
+    return ledger().guesses.expectsOldRejection();
   }
 
   Instant now() {

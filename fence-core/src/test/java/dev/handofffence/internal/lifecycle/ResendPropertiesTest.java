@@ -48,6 +48,33 @@ class ResendPropertiesTest {
     assertThat(resent).isGreaterThan(50);
   }
 
+  @ParameterizedTest
+  @EnumSource(names = {"RECONCILE_BEFORE_RETRY", "PROVIDER_KEYED"})
+  void lateTimeoutOfTheMissedAttempt_keepsTheFollowUp(ProviderSafety safety) {
+    MemoryJob job = MemoryJob.enqueue(safety, 10, null).claim(safety).handOff();
+    Cause lateTimeout = job.report(job.row().generation, Exit.UNKNOWN, null);
+    job = job.after(Duration.ofDays(2)).review();
+    // The first lookup only notices that the sender is gone.
+    for (int i = 0; i < 2; i++) {
+      job = job.apply(emptyLookup(job, safety)).after(Duration.ofHours(1));
+    }
+    assertThat(job.isClaimable()).isTrue();
+
+    job = job.claim(safety).handOff().apply(lateTimeout).end(Exit.SUCCEEDED, "second");
+
+    assertThat(job.row().state).isEqualTo(WorkState.SUCCEEDED);
+    assertThat(job.row().followUpAt).isNotNull();
+  }
+
+  private static Cause emptyLookup(MemoryJob job, ProviderSafety safety) {
+    Instant now = job.job().now();
+    Fact answer =
+        Fact.reported(Fact.Kind.ABSENT, Fact.Source.RECONCILER, null, null, null)
+            .foundBy(MemoryJob.declaration(safety, now));
+    var delay = LookupDelay.atMost(Duration.ofMinutes(5));
+    return new Lookup(answer, false, now, MemoryJob.LEASE, delay, List.of()).causeFor(job.job());
+  }
+
   private static final class Outage {
     private final ProviderSafety safety;
     private final SplittableRandom random;
@@ -76,13 +103,7 @@ class ResendPropertiesTest {
       if (job.isClaimable()) {
         attempt();
       } else if (job.row().is(WorkState.SUSPENDED)) {
-        Instant now = job.job().now();
-        Fact answer =
-            Fact.reported(Fact.Kind.ABSENT, Fact.Source.RECONCILER, null, null, null)
-                .foundBy(MemoryJob.declaration(safety, now));
-        var delay = LookupDelay.atMost(Duration.ofMinutes(5));
-        command(
-            new Lookup(answer, false, now, MemoryJob.LEASE, delay, List.of()).causeFor(job.job()));
+        command(emptyLookup(job, safety));
       }
     }
 
