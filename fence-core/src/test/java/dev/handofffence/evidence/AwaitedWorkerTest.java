@@ -159,9 +159,11 @@ class AwaitedWorkerTest {
         .isEqualTo(!System.getProperty("fence.test.pooler", "").isEmpty());
   }
 
+  /** No transaction spans a real failover, so this waits for the worker's to end. */
   private void loseTheAttempt() {
     shop.store.database.executeWithoutTriggers(
         """
+        SELECT pg_advisory_xact_lock(durable.epoch_lock_key());
         DELETE FROM durable.permit; DELETE FROM durable.handoff;
         UPDATE durable.dispatch SET state = 'ready', lease_owner = NULL, leased_at = NULL, lease_expires_at = NULL,
             lease_generation = 0, attempt = 0;
