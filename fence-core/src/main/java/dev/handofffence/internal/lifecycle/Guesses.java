@@ -134,8 +134,7 @@ final class Guesses {
    */
   private boolean isResendUnchecked() {
     return hasResent()
-        && requests.stream()
-            .filter(each -> each.isOpen() && !each.isLoss())
+        && openAttempts()
             .filter(each -> guesses.stream().anyMatch(guess -> guess.rulesOut(each.firstReport())))
             .anyMatch(
                 attempt ->
@@ -173,6 +172,10 @@ final class Guesses {
     return requests.stream().filter(each -> !each.isLoss());
   }
 
+  private Stream<Request> openAttempts() {
+    return attempts().filter(Request::isOpen);
+  }
+
   /** Whether the lookup before an attempt cannot tell a new rejection from an old one. */
   boolean expectsOldRejection() {
     return hasResent() || doubtfullyRejected().findAny().isPresent();
@@ -186,8 +189,8 @@ final class Guesses {
    */
   boolean mayHaveLostResend(Instant now, boolean canGuess) {
     return !hasResent()
-        && requests.stream()
-            .filter(each -> each.isOpen() && !each.isLoss() && (canGuess || missed(each)))
+        && openAttempts()
+            .filter(each -> canGuess || missed(each))
             .filter(each -> each.declared().safety() != ProviderSafety.MANUAL_RESOLUTION)
             .anyMatch(attempt -> hasUncoveredLossAfter(attempt, now));
   }
@@ -218,6 +221,6 @@ final class Guesses {
   }
 
   private List<Request> missedAttempts() {
-    return only(requests, each -> each.isOpen() && !each.isLoss() && missed(each));
+    return openAttempts().filter(this::missed).toList();
   }
 }
