@@ -3,14 +3,17 @@ package dev.handofffence.evidence;
 import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
 import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
+import static dev.handofffence.WorkState.CANCELED;
 import static dev.handofffence.WorkState.FAILED;
 import static dev.handofffence.WorkState.READY;
 import static dev.handofffence.WorkState.SUCCEEDED;
 import static dev.handofffence.evidence.Bank.Reply.DECLINE;
 import static dev.handofffence.evidence.Bank.Reply.PAY_THEN_TIME_OUT;
+import static dev.handofffence.evidence.Bank.Reply.TIME_OUT;
 import static dev.handofffence.evidence.Shop.ORDER;
 import static dev.handofffence.operator.WorkConflict.Kind.DUPLICATE_EFFECT;
 import static dev.handofffence.operator.WorkConflict.Kind.POSSIBLE_DUPLICATE;
+import static dev.handofffence.operator.WorkConflict.Kind.UNEXPECTED_EFFECT;
 import static java.time.Duration.ofDays;
 import static java.time.Duration.ofHours;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -18,14 +21,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
 import dev.handofffence.LookupDelay;
+import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkExit;
 import dev.handofffence.operator.WorkFilter;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the lookups around a resend when a failover, a decline or a retry intervenes. */
@@ -272,6 +278,200 @@ class InterruptedResendTest {
 
     assertThat(shop.conflicts(ORDER)).isEmpty();
     assertThat(shop.store.operator().failingCalls(WorkFilter.all(), 10)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void lostRetryOfAFinishedJob_isFollowedUpOneDelayAfterTheFailover(int reported) {
+    missKeyedRequestUntilItsKeyExpires();
+    shop.cancel(ORDER);
+    shop.advance(ofDays(2));
+    shop.disconnectStandby();
+    shop.retry(shop.byId(ORDER).includingCanceled());
+    shop.run();
+    shop.failOver();
+    assertThat(shop.state(ORDER)).isEqualTo(CANCELED);
+    Bank.Operation charge = shop.bank.operations(ORDER).get(reported);
+    shop.webhook(charge);
+
+    var documented = shop.reconciler;
+    shop.lookupDelay = LookupDelay.atMost(ofHours(1));
+    shop.reconciler = (work, cancellation) -> Shop.evidence(charge);
+    shop.runLater();
+    shop.reconciler = documented;
+    isFirstQueued = false;
+    shop.advance(ofHours(1));
+    shop.run();
+
+    assertThat(shop.conflicts(ORDER)).containsExactly(UNEXPECTED_EFFECT, DUPLICATE_EFFECT);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void finishedJobWithoutALostRetry_isFollowedUpOnceUnlessPurged(boolean isPurged) {
+    missKeyedRequestUntilItsKeyExpires();
+    shop.cancel(ORDER);
+    shop.run();
+    if (isPurged) {
+      shop.purge();
+    }
+    shop.rotateEpoch();
+    AtomicInteger lookups = new AtomicInteger();
+    shop.reconciler =
+        (work, cancellation) -> {
+          lookups.incrementAndGet();
+          return Shop.evidence(shop.bank.first(ORDER));
+        };
+
+    for (int i = 0; i < 2; i++) {
+      shop.webhook(shop.bank.first(ORDER));
+      shop.advance(ofDays(2));
+      shop.run();
+    }
+
+    assertThat(lookups).hasValue(isPurged ? 0 : 1);
+    assertThat(shop.conflicts(ORDER)).doesNotContain(DUPLICATE_EFFECT, POSSIBLE_DUPLICATE);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void keyedRequestThatAnOldDeclineHasClosed_isLookedUpOnceItsKeyExpires(boolean appearsBefore) {
+    shop.deploy(PROVIDER_KEYED);
+    shop.attempt(ORDER, DECLINE);
+    closeAPaidRetryWithTheOldDecline();
+
+    retryRejected();
+    shop.advance(ofDays(2));
+    isFirstQueued = !appearsBefore;
+    shop.run();
+    isFirstQueued = false;
+    shop.runLater();
+
+    assertThat(shop.bank.charges(ORDER)).isEqualTo(appearsBefore ? 1 : 2);
+    assertThat(shop.conflicts(ORDER).contains(DUPLICATE_EFFECT)).isEqualTo(!appearsBefore);
+  }
+
+  @Test
+  void requestThatALostDeclineHasClosed_isFollowedUp() {
+    shop.enqueue(ORDER, DECLINE);
+    shop.disconnectStandby();
+    shop.run();
+    shop.failOver();
+    showOnlyADeclineWhileQueued();
+    shop.settle();
+    closeAPaidRetryWithTheOldDecline();
+
+    retryRejected();
+    shop.run();
+
+    assertSecondChargeIsReported();
+  }
+
+  @Test
+  void requestThatTheDeclineOfALostResendHasClosed_isFollowedUp() {
+    shop.attempt(ORDER, PAY_THEN_TIME_OUT, DECLINE);
+    shop.runLater();
+    shop.disconnectStandby();
+    shop.run();
+    shop.failOver();
+    shop.settle();
+    assertThat(shop.state(ORDER)).isEqualTo(FAILED);
+
+    retryRejected();
+    shop.run();
+
+    assertSecondChargeIsReported();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void lostRetryAfterAnOldDecline_isFollowedUp(boolean losesTheCommand) {
+    shop.attempt(ORDER, DECLINE);
+    closeAPaidRetryWithTheOldDecline();
+    if (losesTheCommand) {
+      shop.disconnectStandby();
+    }
+    retryRejected();
+    if (!losesTheCommand) {
+      shop.disconnectStandby();
+    }
+    shop.run();
+
+    shop.failOver();
+    shop.webhook(shop.bank.operations(ORDER).get(2));
+
+    assertSecondChargeIsReported();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"RECONCILE_BEFORE_RETRY", "PROVIDER_KEYED"})
+  void lateTimeoutOfTheMissedAttempt_keepsTheFollowUp(ProviderSafety safety) {
+    shop.deploy(safety);
+    shop.enqueue(ORDER);
+    payButTimeOutOnlyDuringTheNextAttempt();
+    assertThat(shop.state(ORDER)).isEqualTo(READY);
+
+    shop.run();
+
+    assertSecondChargeIsReported();
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"RECONCILE_BEFORE_RETRY", "PROVIDER_KEYED"})
+  void lateTimeoutOfAnAttemptThatAnOldDeclineHasClosed_keepsTheFollowUp(ProviderSafety safety) {
+    shop.deploy(safety);
+    shop.attempt(ORDER, DECLINE);
+    showOnlyADeclineWhileQueued();
+    shop.advance(ofDays(2));
+    retryRejected();
+    payButTimeOutOnlyDuringTheNextAttempt();
+    assertThat(shop.state(ORDER)).isEqualTo(FAILED);
+
+    retryRejected();
+    shop.run();
+
+    assertSecondChargeIsReported();
+  }
+
+  private void payButTimeOutOnlyDuringTheNextAttempt() {
+    var resume = shop.freezeInSend(ORDER);
+    shop.bank.create(ORDER, shop.work(ORDER).providerKey(), Bank.Status.PAID);
+    shop.whileSenderIsCutOff(
+        () -> {
+          shop.advance(ofDays(2));
+          shop.settle();
+        });
+    shop.afterHandoff = () -> resume.accept(TIME_OUT);
+  }
+
+  private void closeAPaidRetryWithTheOldDecline() {
+    assertThat(shop.state(ORDER)).isEqualTo(FAILED);
+    showOnlyADeclineWhileQueued();
+    shop.advance(ofDays(2));
+    retryRejected();
+    shop.runAndReport(Bank.Status.PAID, WorkExit.reconcile("stored_error"));
+    shop.runLater();
+    assertThat(shop.state(ORDER)).isEqualTo(FAILED);
+  }
+
+  private void showOnlyADeclineWhileQueued() {
+    var documented = shop.reconciler;
+    shop.reconciler =
+        (work, cancellation) ->
+            isFirstQueued
+                ? Evidence.rejected("card_declined")
+                : documented.reconcile(work, cancellation);
+  }
+
+  private void retryRejected() {
+    shop.retry(shop.byId(ORDER).includingRejected());
+  }
+
+  private void assertSecondChargeIsReported() {
+    assertThat(shop.bank.charges(ORDER)).isEqualTo(2);
+    isFirstQueued = false;
+    shop.runLater();
+    assertThat(shop.conflicts(ORDER)).contains(DUPLICATE_EFFECT);
   }
 
   private void missKeyedRequestUntilItsKeyExpires() {

@@ -140,6 +140,9 @@ final class Shop implements AutoCloseable {
   /** Runs at the start of each attempt. */
   volatile Runnable beforeHandoff = () -> {};
 
+  /** Runs between the handoff and the request of each attempt of {@link #run()}. */
+  Runnable afterHandoff = () -> {};
+
   /** Runs at the start of each completion callback. */
   volatile Runnable beforeCallback = () -> {};
 
@@ -447,7 +450,7 @@ final class Shop implements AutoCloseable {
 
   /** Runs a new worker once: first the due jobs, then reconcilers, then completion callbacks. */
   void run() {
-    run(executor(reconciles, () -> {}), 100);
+    run(executor(reconciles, afterHandoff), 100);
   }
 
   /** Runs a worker whose executor is replaced by {@code body}. */
@@ -525,6 +528,16 @@ final class Shop implements AutoCloseable {
       bank.reply(order, reply);
       release.run();
     };
+  }
+
+  /** Runs an action during which the worker of the only running attempt seems to be gone. */
+  void whileSenderIsCutOff(Runnable action) {
+    String owner = store.database.queryValue("SELECT lease_owner FROM durable.dispatch");
+    UUID nobody = UUID.randomUUID();
+    String update = "UPDATE durable.permit SET lease_owner = '%s' WHERE lease_owner = '%s'";
+    store.database.executeWithoutTriggers(update.formatted(nobody, owner));
+    action.run();
+    store.database.executeWithoutTriggers(update.formatted(owner, nobody));
   }
 
   // The database

@@ -144,20 +144,33 @@ final class Guesses {
 
   /**
    * Returns the unanswered attempts that only a reconciler's rejection has closed, although that
-   * can be the rejection of an earlier attempt. The lookup would then have missed them.
+   * can be the rejection of another request. The lookup would then have missed them. An attempt
+   * still counts if its late timeout has reopened it.
    */
   private Stream<Request> doubtfullyRejected() {
     if (proofs.isEmpty()) {
       return Stream.empty();
     }
     return attempts()
-        .filter(each -> each.isRuledOut() && !each.isAnswered() && each.answeredBy() == null)
-        .filter(each -> attempts().anyMatch(earlier -> isUncoveredRepeat(each, earlier)))
+        .filter(each -> !each.isAnswered() && each.answeredBy() == null)
+        .filter(each -> proofs.stream().anyMatch(proof -> isDoubtful(proof, each)))
         .filter(
             each ->
                 proofs.stream()
                     .filter(proof -> proof.rulesOut(each.report()))
-                    .allMatch(proof -> proof.isRejection() && proof.source() == RECONCILER));
+                    .allMatch(proof -> isDoubtful(proof, each)));
+  }
+
+  private boolean isDoubtful(Fact proof, Request attempt) {
+    return proof.isRejection()
+        && proof.source() == RECONCILER
+        && proof.rulesOut(attempt.firstReport())
+        && requests.stream()
+            .anyMatch(
+                other ->
+                    other.isLoss()
+                        ? proof.rulesOut(other.report())
+                        : isUncoveredRepeat(attempt, other));
   }
 
   private boolean wasSentAgain(Request attempt) {
@@ -182,17 +195,18 @@ final class Guesses {
   }
 
   /**
-   * Whether a failover may have lost the resend. It can have lost the lookup too, so any attempt
-   * counts that had ended unanswered before a loss, and that no key covers until the given time.
+   * Whether a failover may have lost the resend, or the retry after a doubtful rejection. It can
+   * have lost the lookup too, so any attempt counts that had ended unanswered before a loss, and
+   * that no key covers until the given time.
    *
    * @param canGuess whether the contract's reconciler can have made a guess that is not on record
    */
   boolean mayHaveLostResend(Instant now, boolean canGuess) {
-    return !hasResent()
-        && openAttempts()
-            .filter(each -> canGuess || missed(each))
-            .filter(each -> each.declared().safety() != ProviderSafety.MANUAL_RESOLUTION)
-            .anyMatch(attempt -> hasUncoveredLossAfter(attempt, now));
+    Stream<Request> guessed =
+        openAttempts().filter(each -> !hasResent() && (canGuess || missed(each)));
+    return Stream.concat(guessed, doubtfullyRejected())
+        .filter(each -> each.declared().safety() != ProviderSafety.MANUAL_RESOLUTION)
+        .anyMatch(attempt -> hasUncoveredLossAfter(attempt, now));
   }
 
   private boolean hasUncoveredLossAfter(Request attempt, Instant now) {

@@ -174,6 +174,18 @@ public final class Job {
     return ledger().guesses.expectsOldRejection();
   }
 
+  /** Returns by when the attempts of a finished job had ended, including those of a lost retry. */
+  public Instant attemptsEndedBy(Instant finishedAt) {
+    Instant end = finishedAt;
+    for (Request loss : Fact.only(ledger().requests, Request::isLoss)) {
+      Instant noticedAt = failoverLog().noticedAt(loss.report());
+      if (noticedAt != null) {
+        end = Instants.latest(end, noticedAt.plus(policy().lease()));
+      }
+    }
+    return end;
+  }
+
   Instant now() {
     return context.now();
   }

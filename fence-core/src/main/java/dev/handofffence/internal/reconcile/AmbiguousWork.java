@@ -8,6 +8,7 @@ import static dev.handofffence.generated.Tables.WORK;
 import dev.handofffence.Effect;
 import dev.handofffence.LookupDelay;
 import dev.handofffence.WorkState;
+import dev.handofffence.internal.lifecycle.Job;
 import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Headers;
 import dev.handofffence.internal.sql.Row;
@@ -98,13 +99,17 @@ public final class AmbiguousWork {
   }
 
   /** Returns when every request of a finished job should have become visible. */
-  Instant visibleFrom(LookupDelay delay) {
-    return row.get(WORK.FINISHED_AT).plus(delay.bound().orElse(Duration.ZERO));
+  Instant visibleFrom(Job job, LookupDelay delay) {
+    return after(job.attemptsEndedBy(row.get(WORK.FINISHED_AT)), delay);
+  }
+
+  private static Instant after(Instant time, LookupDelay delay) {
+    return time.plus(delay.bound().orElse(Duration.ZERO));
   }
 
   /** Only workers know the lookup delay, so a follow-up can become due too early. */
   public boolean isEarly(LookupDelay delay) {
-    return isFollowUp() && claimedAt().isBefore(visibleFrom(delay));
+    return isFollowUp() && claimedAt().isBefore(after(row.get(WORK.FINISHED_AT), delay));
   }
 
   /** Returns until when the lookup counts against concurrency limits, if it does. */
