@@ -433,6 +433,53 @@ class InterruptedResendTest {
     assertSecondChargeIsReported();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void retryAfterADeclinedResendAndAnotherMiss_isFollowedUp(boolean lookupNamesTheDecline) {
+    shop.attempt(ORDER, PAY_THEN_TIME_OUT, DECLINE);
+    shop.runLater();
+    shop.run();
+    if (!lookupNamesTheDecline) {
+      showOnlyADeclineWhileQueued();
+    }
+    shop.settle();
+    assertThat(shop.state(ORDER)).isEqualTo(FAILED);
+
+    retryRejected();
+    shop.run();
+
+    assertSecondChargeIsReported();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "RECONCILE_BEFORE_RETRY, false",
+    "RECONCILE_BEFORE_RETRY, true",
+    "PROVIDER_KEYED, false",
+    "PROVIDER_KEYED, true"
+  })
+  void lateSuccessOfTheMissedAttempt_keepsTheFollowUp(
+      ProviderSafety safety, boolean losesTheResend) {
+    shop.deploy(safety);
+    shop.enqueue(ORDER);
+    var resume = shop.freezeInSend(ORDER);
+    shop.whileSenderIsCutOff(
+        () -> {
+          shop.advance(ofDays(2));
+          shop.settle();
+        });
+    shop.disconnectStandby();
+    shop.runAndReport(Bank.Status.PAID, WorkExit.reconcile("stored_error"));
+    if (losesTheResend) {
+      shop.failOver();
+    }
+    shop.advance(ofDays(2));
+
+    resume.accept(Bank.Reply.PAY);
+
+    assertSecondChargeIsReported();
+  }
+
   private void payButTimeOutOnlyDuringTheNextAttempt() {
     var resume = shop.freezeInSend(ORDER);
     shop.bank.create(ORDER, shop.work(ORDER).providerKey(), Bank.Status.PAID);

@@ -123,9 +123,47 @@ final class Guesses {
     return !missed(open) || hasAnswerBetween(open, Integer.MAX_VALUE);
   }
 
-  /** Whether the job has sent a request that relies on a guess or a doubtful rejection. */
+  /**
+   * Whether the job has sent a request that no key covers after one that a lookup may have missed.
+   */
   boolean needsFollowUp() {
-    return isResendUnchecked() || doubtfullyRejected().anyMatch(this::wasSentAgain);
+    return unprovenAttempts().anyMatch(this::hasUncheckedRepeat);
+  }
+
+  /**
+   * Returns the attempts whose claim ended without an answer, and that may have had an effect if
+   * the lookups lag. A late success or timeout does not undo what the job has sent in the meantime.
+   */
+  private Stream<Request> unprovenAttempts() {
+    return attempts()
+        .filter(each -> !each.isAnswered() || (each.isLate() && !each.report().isRejection()))
+        .filter(each -> each.answeredBy() == null)
+        .filter(
+            each ->
+                proofs.stream()
+                    .filter(proof -> proof.rulesOut(each.report()))
+                    .allMatch(proof -> isDoubtful(proof, each)));
+  }
+
+  /** Returns the guesses and doubtful rejections since an attempt's claim ended. */
+  private List<Fact> possibleMisses(Request attempt) {
+    return Stream.concat(
+            guesses.stream().filter(guess -> guess.rulesOut(attempt.firstReport())),
+            proofs.stream().filter(proof -> isDoubtful(proof, attempt)))
+        .toList();
+  }
+
+  /** A lookup checks only the repeats that the provider had answered before it. */
+  private boolean hasUncheckedRepeat(Request attempt) {
+    List<Fact> misses = possibleMisses(attempt);
+    return !misses.isEmpty()
+        && attempts()
+            .filter(later -> isUncoveredRepeat(later, attempt) && later.answeredBy() == null)
+            .anyMatch(later -> misses.stream().noneMatch(miss -> isAnsweredBefore(later, miss)));
+  }
+
+  private static boolean isAnsweredBefore(Request request, Fact lookup) {
+    return request.isAnswered() && request.report().revision() < lookup.revision();
   }
 
   /**
@@ -151,14 +189,9 @@ final class Guesses {
     if (proofs.isEmpty()) {
       return Stream.empty();
     }
-    return attempts()
-        .filter(each -> !each.isAnswered() && each.answeredBy() == null)
-        .filter(each -> proofs.stream().anyMatch(proof -> isDoubtful(proof, each)))
-        .filter(
-            each ->
-                proofs.stream()
-                    .filter(proof -> proof.rulesOut(each.report()))
-                    .allMatch(proof -> isDoubtful(proof, each)));
+    return unprovenAttempts()
+        .filter(each -> !each.isAnswered())
+        .filter(each -> proofs.stream().anyMatch(proof -> isDoubtful(proof, each)));
   }
 
   private boolean isDoubtful(Fact proof, Request attempt) {
@@ -168,13 +201,9 @@ final class Guesses {
         && requests.stream()
             .anyMatch(
                 other ->
-                    other.isLoss()
-                        ? proof.rulesOut(other.report())
+                    other.isLoss() || isUncoveredRepeat(other, attempt)
+                        ? proof.rulesOut(other.firstReport())
                         : isUncoveredRepeat(attempt, other));
-  }
-
-  private boolean wasSentAgain(Request attempt) {
-    return attempts().anyMatch(later -> isUncoveredRepeat(later, attempt));
   }
 
   private boolean isUncoveredRepeat(Request later, Request earlier) {
@@ -202,9 +231,8 @@ final class Guesses {
    * @param canGuess whether the contract's reconciler can have made a guess that is not on record
    */
   boolean mayHaveLostResend(Instant now, boolean canGuess) {
-    Stream<Request> guessed =
-        openAttempts().filter(each -> !hasResent() && (canGuess || missed(each)));
-    return Stream.concat(guessed, doubtfullyRejected())
+    return unprovenAttempts()
+        .filter(each -> canGuess || !possibleMisses(each).isEmpty())
         .filter(each -> each.declared().safety() != ProviderSafety.MANUAL_RESOLUTION)
         .anyMatch(attempt -> hasUncoveredLossAfter(attempt, now));
   }
