@@ -2,6 +2,7 @@ package dev.handofffence.internal.lifecycle;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.handofffence.Effect;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.PermitState;
@@ -149,10 +150,32 @@ record MemoryJob(Job job) {
 
   /** Records a failover that may have lost commits. The job has yet to be reviewed. */
   MemoryJob failOver() {
+    return failOverTo(this);
+  }
+
+  /** Records a failover that has lost everything after an earlier state of the job. */
+  MemoryJob failOverTo(MemoryJob standby) {
     FailoverLog old = job.failoverLog();
     int id = old.failoverNo() + 1;
-    var failover = new FailoverLog.Failover(id, job.now(), job.now(), false, false, null);
-    return in(job.now(), new FailoverLog(id, concat(old.failovers(), List.of(failover))));
+    var failover = new FailoverLog.Failover(id, standby.job.now(), job.now(), false, false, null);
+    return standby.in(job.now(), new FailoverLog(id, concat(old.failovers(), List.of(failover))));
+  }
+
+  /** Reads the job for its next step. Like the store, this has no delay for a finished job. */
+  MemoryJob readWith(Job.Route route) {
+    boolean hasLookupDelay = !job.isFinished() && (row().hasOutcome || row().effect != Effect.NO);
+    var context =
+        new Job.Context(
+            job.now(),
+            job.failoverLog(),
+            route,
+            false,
+            job.context.isScopeDisabled(),
+            true,
+            hasLookupDelay,
+            true,
+            false);
+    return new MemoryJob(new Job(job.identity, context, row(), job.facts));
   }
 
   MemoryJob confirmNoDataLoss() {
@@ -182,7 +205,10 @@ record MemoryJob(Job job) {
   }
 
   MemoryJob apply(Cause cause) {
-    Change change = change(cause);
+    return write(change(cause));
+  }
+
+  MemoryJob write(Change change) {
     if (change.isEmpty()) {
       return this;
     }

@@ -1,0 +1,305 @@
+package dev.handofffence.internal.lifecycle;
+
+import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
+import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
+import static dev.handofffence.internal.lifecycle.Fact.Source.APPLICATION;
+import static dev.handofffence.internal.lifecycle.Fact.Source.RECONCILER;
+import static java.util.Objects.requireNonNull;
+
+import dev.handofffence.LookupDelay;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkState;
+import dev.handofffence.internal.lifecycle.LaggingProvider.Payment;
+import dev.handofffence.operator.WorkConflict;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One job's random life with a {@link LaggingProvider}. It stands in for the worker, so its lookups
+ * must apply the same causes as {@code ResendLookup} and {@code ReconciliationWriter}.
+ */
+final class LaggingHistory {
+  private static final Duration LOOKUP_DELAY = Duration.ofMinutes(5);
+  private static final Duration ROUND = Duration.ofMinutes(10);
+
+  /** A state to which a failover can return, and the payment that a claim went on to create. */
+  private record Commit(MemoryJob job, List<Change.Conflict> conflicts, List<Payment> created) {}
+
+  final LaggingProvider provider = new LaggingProvider();
+  final List<String> log = new ArrayList<>();
+  private final List<Commit> commits = new ArrayList<>();
+  private final List<Cause.Ended> unreported = new ArrayList<>();
+  final boolean attemptsNamePayments;
+  private final boolean lookupsNameDeclines;
+  private SplittableRandom random;
+  private ProviderSafety safety;
+  private @Nullable Instant deployedAt;
+  private MemoryJob job;
+  private boolean hasRecovered;
+
+  /** Runs a history. Each step has a seed of its own, so that steps can be left out. */
+  LaggingHistory(long seed, List<Long> steps) {
+    random = new SplittableRandom(seed);
+    safety = random.nextBoolean() ? PROVIDER_KEYED : RECONCILE_BEFORE_RETRY;
+    attemptsNamePayments = random.nextBoolean();
+    lookupsNameDeclines = random.nextBoolean();
+    job = MemoryJob.enqueue(safety, random.nextInt(1, 8), null);
+    commits.add(new Commit(job, List.of(), List.of()));
+    log.add(
+        safety
+            + ", attempts name payments: "
+            + attemptsNamePayments
+            + ", lookups name declines: "
+            + lookupsNameDeclines);
+    for (long step : steps) {
+      random = new SplittableRandom(step);
+      step();
+    }
+    random = new SplittableRandom(seed);
+    recover();
+  }
+
+  JobRow row() {
+    return job.row();
+  }
+
+  boolean has(WorkConflict.Kind kind) {
+    return commits.stream()
+        .flatMap(each -> each.conflicts.stream())
+        .anyMatch(each -> each.kind() == kind);
+  }
+
+  private void step() {
+    switch (random.nextInt(24)) {
+      case 0 -> command("cancel", new Cause.Cancel());
+      case 1 -> command("retry", new Cause.Retry());
+      case 2, 3, 4, 5 -> retryIfStopped();
+      case 6 -> failOver();
+      case 7 -> deploy();
+      case 8 -> pick(provider.payments).ifPresent(each -> each.isVisible = true);
+      case 9 -> pick(provider.payments).ifPresent(this::webhook);
+      case 10, 11 -> pick(unreported).ifPresent(this::report);
+      case 12, 13, 14 -> {
+        int hours = random.nextInt(10, 40);
+        log.add("wait " + hours + " h");
+        job = job.after(Duration.ofHours(hours));
+      }
+      default -> work();
+    }
+  }
+
+  /** The provider catches up, but sends no more webhooks. Silent workers stay silent. */
+  private void recover() {
+    log.add("the provider recovers");
+    hasRecovered = true;
+    provider.payments.forEach(each -> each.isVisible = true);
+    for (int i = 0; i < 5; i++) {
+      work();
+      job = job.after(Duration.ofDays(i));
+    }
+  }
+
+  private void retryIfStopped() {
+    if (row().is(WorkState.FAILED) || row().is(WorkState.CANCELED)) {
+      command("retry", new Cause.Retry());
+    }
+  }
+
+  private void failOver() {
+    int lost = random.nextInt(random.nextBoolean() ? commits.size() : Math.min(6, commits.size()));
+    for (int i = 0; i < lost; i++) {
+      Commit last = commits.remove(commits.size() - 1);
+      last.created.forEach(each -> each.wasRequestLost = true);
+      JobRow before = commits.get(commits.size() - 1).job.row();
+      if (before.is(WorkState.LEASED) && !last.job.row().is(WorkState.LEASED)) {
+        commits.stream()
+            .filter(each -> each.job.row().generation == before.generation)
+            .flatMap(each -> each.created.stream())
+            .forEach(each -> each.wasOutcomeLost = true);
+      }
+    }
+    job = job.after(Duration.ofSeconds(1)).failOverTo(commits.get(commits.size() - 1).job);
+    note("failover");
+  }
+
+  private void deploy() {
+    safety = safety == PROVIDER_KEYED ? RECONCILE_BEFORE_RETRY : PROVIDER_KEYED;
+    deployedAt = now();
+    log.add("deploy " + safety);
+  }
+
+  private void webhook(Payment payment) {
+    command("webhook " + payment, new Cause.Reported(fact(payment, APPLICATION, payment.id)));
+  }
+
+  private void report(Cause.Ended attempt) {
+    unreported.remove(attempt);
+    command("attempt " + attempt.generation() + " reports " + attempt.exit(), attempt);
+  }
+
+  // The worker
+
+  private void work() {
+    job = job.after(ROUND);
+    if (job.job().needsReview()
+        || row().is(WorkState.LEASED)
+        || (row().is(WorkState.READY) && !job.isClaimable())) {
+      apply(new Cause.Review());
+    }
+    if (job.isClaimable()) {
+      attempt();
+    } else if (row().is(WorkState.SUSPENDED) && Instants.reaches(now(), row().reconcileAt)) {
+      reconcile();
+      note("reconciled");
+    } else if (row().state.isTerminal() && Instants.reaches(now(), row().followUpAt)) {
+      followUp();
+    }
+  }
+
+  private void attempt() {
+    List<Payment> created = new ArrayList<>();
+    job = job.claim(safety);
+    commits.add(new Commit(job, List.of(), created));
+    if (!now().isBefore(job.job().ledger().sendUntil(MemoryJob.TIMEOUT, row().generation))) {
+      end(Exit.CLAIM_RELEASED);
+    } else if (!job.job().isResend(declaration()) || lookupPermitsResend()) {
+      job = job.handOff();
+      commits.add(new Commit(job, List.of(), List.of()));
+      int known = provider.payments.size();
+      Cause.Ended attempt = send();
+      created.addAll(provider.payments.subList(known, provider.payments.size()));
+      unreported.add(attempt);
+      if (hasRecovered || random.nextInt(3) > 0) {
+        report(attempt);
+      }
+    }
+  }
+
+  private Cause.Ended send() {
+    int generation = row().generation;
+    Exit timeout = random.nextBoolean() ? Exit.UNKNOWN : Exit.RECONCILE;
+    if (random.nextInt(8) == 0) {
+      note("attempt " + generation + " never arrives");
+      return job.report(generation, timeout, null);
+    }
+    Payment payment = provider.receive(now(), safety == PROVIDER_KEYED, random.nextInt(5) < 3);
+    payment.isVisible |= hasRecovered || random.nextInt(8) < (payment.isPaid ? 1 : 5);
+    note("attempt " + generation + " gets " + payment);
+    Exit answer = payment.isPaid ? Exit.SUCCEEDED : Exit.REJECTED;
+    return random.nextInt(6) < (payment.isPaid && provider.charges().size() == 1 ? 1 : 3)
+        ? job.report(generation, answer, attemptsNamePayments ? payment.id : null)
+        : job.report(generation, timeout, null);
+  }
+
+  private boolean lookupPermitsResend() {
+    List<Fact> found = search();
+    boolean isApplied = found.stream().anyMatch(Fact::isSuccess);
+    if (found.isEmpty() || (!isApplied && job.job().expectsOldRejection())) {
+      return true;
+    }
+    Optional<Fact> rejection = firstUnaccounted(found);
+    apply(new Cause.Found(found));
+    if (isApplied) {
+      end(Exit.CLAIM_RELEASED);
+    } else if (rejection.isPresent()) {
+      if (job.job().hasNoEffectBefore(row().generation)) {
+        apply(new Cause.Reported(rejection.get().about(null).foundBy(declaration())));
+      }
+      end(Exit.NO_EFFECT);
+    }
+    return row().is(WorkState.LEASED);
+  }
+
+  private void reconcile() {
+    List<Fact> found = search();
+    if (found.stream().anyMatch(Fact::isSuccess)) {
+      apply(found.size() > 1 ? new Cause.Found(found) : new Cause.Resolved(found.get(0)));
+      return;
+    }
+    Fact nothing = Fact.reported(Fact.Kind.ABSENT, RECONCILER, null, null, null);
+    Fact answer = firstUnaccounted(found).orElse(found.isEmpty() ? nothing : found.get(0));
+    if (answer.reference() != null) {
+      apply(new Cause.Found(found.stream().map(each -> each.foundBy(declaration())).toList()));
+    }
+    if (!row().state.isTerminal()) {
+      var delay = LookupDelay.atMost(LOOKUP_DELAY);
+      var lookup =
+          new Lookup(
+              answer.foundBy(declaration()), false, now(), MemoryJob.LEASE, delay, List.of());
+      apply(lookup.causeFor(job.job()));
+    }
+  }
+
+  private void followUp() {
+    Instant visibleFrom =
+        job.job().attemptsEndedBy(requireNonNull(row().finishedAt)).plus(LOOKUP_DELAY);
+    if (!now().isBefore(visibleFrom)) {
+      command(
+          "follow-up",
+          new Cause.FollowedUp(new Cause.Found(search()), true, declaration(), visibleFrom));
+    }
+  }
+
+  private List<Fact> search() {
+    List<Payment> found = provider.search(row().state.isTerminal());
+    log.add("lookup " + found);
+    return found.stream()
+        .map(each -> fact(each, RECONCILER, each.isPaid || lookupsNameDeclines ? each.id : null))
+        .toList();
+  }
+
+  private Optional<Fact> firstUnaccounted(List<Fact> found) {
+    return found.stream().filter(each -> !job.job().isAccountedFor(each.reference())).findFirst();
+  }
+
+  private void end(Exit exit) {
+    report(job.report(row().generation, exit, null));
+  }
+
+  // The store
+
+  private void command(String name, Cause cause) {
+    apply(cause);
+    note(name);
+  }
+
+  private void apply(Cause cause) {
+    job = job.readWith(new Job.Route(declaration(), deployedAt));
+    if (job.refusal(cause) == null) {
+      Change change = job.change(cause);
+      if (!change.isEmpty()) {
+        job = job.write(change);
+        commits.add(new Commit(job, change.conflicts, List.of()));
+      }
+    }
+  }
+
+  private void note(String event) {
+    log.add(event + " -> #" + commits.size() + " " + row().label() + " " + row().effect);
+  }
+
+  private Declaration declaration() {
+    return MemoryJob.declaration(safety, now());
+  }
+
+  private Instant now() {
+    return job.job().now();
+  }
+
+  private <T> Optional<T> pick(List<T> values) {
+    return values.isEmpty()
+        ? Optional.empty()
+        : Optional.of(values.get(random.nextInt(values.size())));
+  }
+
+  private static Fact fact(Payment payment, Fact.Source source, @Nullable String reference) {
+    return payment.isPaid
+        ? Fact.reported(Fact.Kind.APPLIED, source, reference, null, null)
+        : Fact.reported(Fact.Kind.REJECTED, source, reference, "declined", null);
+  }
+}

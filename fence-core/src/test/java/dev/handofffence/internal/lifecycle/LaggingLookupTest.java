@@ -1,0 +1,97 @@
+package dev.handofffence.internal.lifecycle;
+
+import static dev.handofffence.operator.WorkConflict.Kind.DUPLICATE_EFFECT;
+import static dev.handofffence.operator.WorkConflict.Kind.POSSIBLE_DUPLICATE;
+import static java.util.Comparator.comparingInt;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.Effect;
+import dev.handofffence.internal.lifecycle.LaggingProvider.Payment;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Searches for a second charge that nobody is told about. The provider's records judge each
+ * history, with the exceptions in docs/guarantees.md. Set {@code lagging.histories} for a longer
+ * search.
+ */
+class LaggingLookupTest {
+  private static final int HISTORIES = Integer.getInteger("lagging.histories", 4_000);
+  private static final int MAX_EXAMPLES = 3;
+
+  private enum Verdict {
+    NO_SECOND_CHARGE,
+    FALSE_DUPLICATE,
+    REPORTED,
+    WAITS_FOR_A_PERSON,
+    FIRST_REQUEST_LOST,
+    FIRST_OUTCOME_LOST,
+    MISSED_BY_THE_FOLLOW_UP,
+    UNREPORTED
+  }
+
+  @Test
+  void secondCharge_isReportedOnceTheProviderHasCaughtUp() {
+    Map<Verdict, Integer> counts = new EnumMap<>(Verdict.class);
+    List<String> examples = new ArrayList<>();
+    for (long seed = 0; seed < HISTORIES; seed++) {
+      SplittableRandom random = new SplittableRandom(seed).split();
+      List<Long> steps = random.longs(random.nextInt(8, 60)).boxed().toList();
+      Verdict verdict = judge(new LaggingHistory(seed, steps));
+      counts.merge(verdict, 1, Integer::sum);
+      boolean isWrong = verdict == Verdict.UNREPORTED || verdict == Verdict.FALSE_DUPLICATE;
+      if (isWrong && examples.size() < MAX_EXAMPLES) {
+        examples.add(
+            verdict
+                + ", seed "
+                + seed
+                + ": "
+                + String.join("; ", shrink(seed, steps, verdict).log));
+      }
+    }
+    examples.sort(comparingInt(String::length));
+    assertThat(examples).as("%s", counts).isEmpty();
+    assertThat(counts.getOrDefault(Verdict.REPORTED, 0)).isGreaterThan(HISTORIES / 50);
+  }
+
+  private static Verdict judge(LaggingHistory history) {
+    List<Payment> charges = history.provider.charges();
+    if (charges.size() < 2) {
+      // Without references, two successes of one charge can look like two charges.
+      return history.attemptsNamePayments && history.has(DUPLICATE_EFFECT)
+          ? Verdict.FALSE_DUPLICATE
+          : Verdict.NO_SECOND_CHARGE;
+    } else if (history.has(DUPLICATE_EFFECT) || history.has(POSSIBLE_DUPLICATE)) {
+      return Verdict.REPORTED;
+    } else if (history.row().effect == Effect.UNKNOWN) {
+      return Verdict.WAITS_FOR_A_PERSON;
+    } else if (charges.stream().limit(charges.size() - 1L).allMatch(each -> each.wasRequestLost)) {
+      return Verdict.FIRST_REQUEST_LOST;
+    } else if (wasOutcomeLostWithTheResend(charges)) {
+      return Verdict.FIRST_OUTCOME_LOST;
+    } else if (charges.stream().filter(each -> !each.wasMissedByFollowUp).count() < 2) {
+      return Verdict.MISSED_BY_THE_FOLLOW_UP;
+    }
+    return Verdict.UNREPORTED;
+  }
+
+  private static boolean wasOutcomeLostWithTheResend(List<Payment> charges) {
+    List<Payment> onRecord = charges.stream().filter(each -> !each.wasRequestLost).toList();
+    return onRecord.size() == 1 && onRecord.get(0).wasOutcomeLost;
+  }
+
+  /** Leaves out the steps that the verdict does not depend on. */
+  private static LaggingHistory shrink(long seed, List<Long> steps, Verdict verdict) {
+    for (int i = steps.size() - 1; i >= 0; i--) {
+      List<Long> fewer = MemoryJob.concat(steps.subList(0, i), steps.subList(i + 1, steps.size()));
+      if (judge(new LaggingHistory(seed, fewer)) == verdict) {
+        return shrink(seed, fewer, verdict);
+      }
+    }
+    return new LaggingHistory(seed, steps);
+  }
+}
