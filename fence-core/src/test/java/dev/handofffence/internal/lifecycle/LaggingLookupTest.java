@@ -7,18 +7,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Effect;
 import dev.handofffence.internal.lifecycle.LaggingProvider.Payment;
+import dev.handofffence.testing.Seed;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Searches for a second charge that nobody is told about. The provider's records judge each
  * history, with the exceptions in docs/guarantees.md. Set {@code lagging.histories} for a longer
  * search.
  */
+@ExtendWith(Seed.class)
 class LaggingLookupTest {
   private static final int HISTORIES = Integer.getInteger("lagging.histories", 4_000);
   private static final int MAX_EXAMPLES = 3;
@@ -38,7 +41,8 @@ class LaggingLookupTest {
   void secondCharge_isReportedOnceTheProviderHasCaughtUp() {
     Map<Verdict, Integer> counts = new EnumMap<>(Verdict.class);
     List<String> examples = new ArrayList<>();
-    for (long seed = 0; seed < HISTORIES; seed++) {
+    for (int i = 0; i < HISTORIES; i++) {
+      long seed = (Seed.value() - 1) * HISTORIES + i;
       SplittableRandom random = new SplittableRandom(seed).split();
       List<Long> steps = random.longs(random.nextInt(8, 60)).boxed().toList();
       Verdict verdict = judge(new LaggingHistory(seed, steps));
