@@ -201,7 +201,7 @@ final class Guesses {
         && requests.stream()
             .anyMatch(
                 other ->
-                    other.isLoss() || isUncoveredRepeat(other, attempt)
+                    (other.isLoss() || isUncoveredRepeat(other, attempt))
                         ? proof.rulesOut(other.firstReport())
                         : isUncoveredRepeat(attempt, other));
   }
