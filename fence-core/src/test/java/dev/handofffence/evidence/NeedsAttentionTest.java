@@ -22,6 +22,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests which jobs need a person, and that all readers agree on them. */
@@ -183,6 +184,43 @@ class NeedsAttentionTest {
 
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
     assertJob(WorkStatus.SUCCEEDED, true);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "RECONCILE_BEFORE_RETRY, before the payment",
+    "MANUAL_RESOLUTION, before the payment",
+    "PROVIDER_KEYED, before the payment",
+    "IDEMPOTENT, before the payment",
+    "IDEMPOTENT, after the payment",
+    "IDEMPOTENT, after the correction"
+  })
+  void withdrawnSuccessAfterAFailoverWithoutDataLoss_hadNoEffect(
+      ProviderSafety safety, String confirmed) {
+    shop.deploy(safety);
+    shop.enqueue(ORDER, Reply.PAY);
+    shop.rotateEpoch();
+    if (confirmed.equals("before the payment")) {
+      shop.run(work -> WorkExit.retryBeforeEffect("unavailable")); // stores the loss
+      shop.confirmNoDataLoss();
+    }
+    shop.runLater();
+    if (confirmed.equals("after the payment")) {
+      shop.confirmNoDataLoss();
+    }
+
+    Bank.Operation payment = shop.bank.first(ORDER).decline();
+    shop.correct(shop.byId(ORDER), Shop.evidence(payment).reference(payment.reference));
+    if (confirmed.equals("after the correction")) {
+      shop.confirmNoDataLoss();
+    }
+    shop.run();
+
+    assertThat(shop.callbacks(ORDER))
+        .extracting(Shop.Notification::effect)
+        .containsExactly(Effect.YES, Effect.NO);
+    assertThat(shop.status(ORDER, "effect")).isEqualTo("NO");
+    assertJob(WorkStatus.SUCCEEDED, false);
   }
 
   @Test

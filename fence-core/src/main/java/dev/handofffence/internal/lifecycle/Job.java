@@ -238,7 +238,8 @@ public final class Job {
       return ledger;
     }
     // Finding a failover lossless does not take back a success that its loss has explained.
-    return new Ledger(permits, all, enqueued(), policy().timeout());
+    Ledger withLosses = new Ledger(permits, all, enqueued(), policy().timeout());
+    return withLosses.effect() == Effect.YES ? withLosses : ledger;
   }
 
   /**
