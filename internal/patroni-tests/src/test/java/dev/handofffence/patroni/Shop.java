@@ -237,11 +237,16 @@ final class Shop implements AutoCloseable {
         .anyMatch(c -> c.order() >= fromOrder && Payments.contractOf(c.order()).equals(contract));
   }
 
+  /**
+   * Lookups must settle their jobs, unless the application denies a resend. The attempt that they
+   * have missed then stays open and needs an operator (protocol, "The resend").
+   */
   private boolean isIdle() {
     return db.fetch(
             """
             SELECT 1 FROM durable.work_state
             WHERE state IN ('ready', 'leased') OR state = 'suspended' AND contract_name = 'lookup'
+              AND (reason = 'not_found' AND attempt_code = 'denied' AND needs_attention) IS NOT TRUE
             UNION ALL SELECT 1 FROM durable.completion_event
             """)
         .isEmpty();
