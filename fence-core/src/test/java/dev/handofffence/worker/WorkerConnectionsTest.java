@@ -50,7 +50,7 @@ class WorkerConnectionsTest {
   @Test
   void missingConnection_preventsClaiming() throws Exception {
     UUID work = store.enqueue(contract);
-    try (HikariDataSource pool = pool(5)) {
+    try (HikariDataSource pool = impatientPool(5)) {
       List<Connection> borrowed = borrow(pool, 4);
       try (Worker worker = newWorker(pool, 1).start()) {
         WorkerFixture.untilState(worker, WorkerHealth.State.UNAVAILABLE);
@@ -69,7 +69,7 @@ class WorkerConnectionsTest {
     WorkerFixture.BlockingExecutors blocking = new WorkerFixture.BlockingExecutors();
     UUID work = store.enqueue(contract);
     WorkerFixture.renewEarly(store, work);
-    try (HikariDataSource pool = pool(5)) {
+    try (HikariDataSource pool = impatientPool(5)) {
       // Open all connections in advance, so that the handoff cannot time out while connecting.
       closeAll(borrow(pool, 5));
       Worker.Builder builder =
@@ -165,6 +165,12 @@ class WorkerConnectionsTest {
     pool.setPassword(DurableDatabase.PASSWORD);
     pool.setMaximumPoolSize(size);
     pool.setMinimumIdle(0);
+    return pool;
+  }
+
+  /** Returns a pool that gives up quickly, for the tests that exhaust it. */
+  private HikariDataSource impatientPool(int size) {
+    HikariDataSource pool = pool(size);
     pool.setConnectionTimeout(250);
     return pool;
   }
