@@ -192,6 +192,35 @@ class ResendTest {
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.NO);
   }
 
+  @ParameterizedTest
+  @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+  void declineThatDisappearsAfterStoppingTheResend_callsAPersonUntilItIsFoundAgain(
+      boolean losesItsLease, boolean nextReleaseHasKeys) {
+    shop.enqueue(ORDER);
+    var sender = shop.freezeInSend(ORDER);
+    if (losesItsLease) {
+      shop.runLater();
+    }
+    sender.accept(PAY_THEN_TIME_OUT);
+    shop.bank.first(ORDER).decline();
+    shop.deploy(nextReleaseHasKeys ? PROVIDER_KEYED : RECONCILE_BEFORE_RETRY);
+    shop.runLater();
+    assertThat(shop.state(ORDER)).isEqualTo(READY);
+    isQueueing = false;
+    shop.run();
+
+    isQueueing = true;
+    run(3, ofDays(1));
+    assertNeedsAPerson();
+    assertThat(shop.view(ORDER).attempt()).isEqualTo(losesItsLease ? 1 : 2);
+
+    isQueueing = false;
+    run(1, ofDays(1));
+    assertThat(shop.work(ORDER).code()).contains("card_declined");
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.NO);
+    assertThat(shop.bank.requests(ORDER)).isOne();
+  }
+
   @Test
   void resend_isNotMadeAtAnotherDestination() {
     permitResend(PAY_THEN_TIME_OUT);

@@ -30,6 +30,9 @@ final class Operation {
   /** Whether every request with the same key gets an error instead of the operation. */
   volatile boolean answersWithError;
 
+  /** Whether a lookup has reported the operation as rejected. */
+  volatile boolean wasFoundRejected;
+
   /**
    * A request as the provider sees it.
    *

@@ -52,7 +52,7 @@ record Reconciler(Shop shop, Endpoint endpoint) implements WorkReconciler<String
       return describe(order, paid.get());
     } else if (found.stream().anyMatch(Operation::isLive)) {
       return Evidence.unknown();
-    } else if (!found.isEmpty() && (byReference || order.random.nextBoolean())) {
+    } else if (!found.isEmpty() && (byReference || reportsRejection(order, found))) {
       return describe(order, found.get(found.size() - 1));
     }
     boolean seeksProof = shop.hasFaults ? order.random.nextInt(4) == 0 : order.hasProofOfAbsence;
@@ -63,6 +63,12 @@ record Reconciler(Shop shop, Endpoint endpoint) implements WorkReconciler<String
     return Evidence.notFound();
   }
 
+  /** A search may omit rejected operations. To omit one that it has shown before is a fault. */
+  private boolean reportsRejection(Order order, List<Operation> rejected) {
+    return order.random.nextBoolean()
+        || (!shop.hasFaults && rejected.stream().anyMatch(each -> each.wasFoundRejected));
+  }
+
   private Evidence<String> describe(Order order, Operation operation) {
     Evidence<String> outcome = operation.outcome();
     if (operation.status == Status.PROCESSING) {
@@ -70,6 +76,7 @@ record Reconciler(Shop shop, Endpoint endpoint) implements WorkReconciler<String
     } else if (operation.status == Status.PAID) {
       order.tell(told -> told.withSuccess(operation));
     } else {
+      operation.wasFoundRejected = true;
       shop.resends.forget(order); // the decline can be the answer to an unanswered request
     }
     return order.namesOperations ? outcome.reference(operation.reference) : outcome;
