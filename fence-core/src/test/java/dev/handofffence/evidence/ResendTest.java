@@ -13,6 +13,7 @@ import static dev.handofffence.evidence.Bank.Reply.UNAVAILABLE;
 import static dev.handofffence.evidence.Shop.ORDER;
 import static dev.handofffence.operator.WorkConflict.Kind.DUPLICATE_EFFECT;
 import static dev.handofffence.operator.WorkConflict.Kind.POSSIBLE_DUPLICATE;
+import static dev.handofffence.operator.WorkConflict.Kind.REJECTED_EFFECT;
 import static java.time.Duration.ofDays;
 import static java.time.Duration.ofHours;
 import static java.time.Duration.ofMinutes;
@@ -438,6 +439,50 @@ class ResendTest {
     assertThat(shop.conflicts(ORDER))
         .isEqualTo(first == TIME_OUT ? List.of() : List.of(DUPLICATE_EFFECT));
     assertThat(shop.callbacks(ORDER)).hasSize(1);
+  }
+
+  enum Confirmation {
+    OPERATOR,
+    OPERATOR_WITHOUT_REFERENCE,
+    WEBHOOK,
+    SETTLEMENT
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "TIME_OUT, OPERATOR",
+    "TIME_OUT, WEBHOOK",
+    "PAY_THEN_TIME_OUT, OPERATOR",
+    "PAY_THEN_TIME_OUT, OPERATOR_WITHOUT_REFERENCE",
+    "PAY_THEN_TIME_OUT, WEBHOOK",
+    "PAY_THEN_TIME_OUT, SETTLEMENT"
+  })
+  void disputedResend_callsAPersonAndIsFollowedUpOnceConfirmed(Reply first, Confirmation source) {
+    shop.namesSuccesses = false;
+    permitResend(first);
+    shop.webhook(shop.bank.create(ORDER, shop.work(ORDER).providerKey(), Bank.Status.DECLINED));
+    shop.run();
+    isQueueing = false;
+    run(2, ofDays(20));
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+    assertThat(shop.view(ORDER).needsAttention()).isTrue();
+    assertThat(shop.conflicts(ORDER)).containsExactly(REJECTED_EFFECT);
+
+    List<Bank.Operation> operations = shop.bank.operations(ORDER);
+    Bank.Operation resend = operations.get(operations.size() - 1);
+    switch (source) {
+      case OPERATOR -> shop.resolve(shop.byId(ORDER), Shop.evidence(resend));
+      case OPERATOR_WITHOUT_REFERENCE ->
+          shop.resolve(shop.byId(ORDER), Evidence.applied("receipt"));
+      case WEBHOOK -> shop.report(resend, Shop.Channel.WEBHOOK);
+      case SETTLEMENT -> shop.report(resend, Shop.Channel.SETTLEMENT);
+    }
+    lookups.clear();
+    run(2, ofHours(1));
+
+    assertThat(lookups).extracting(Work::state).containsExactly(SUCCEEDED);
+    assertThat(shop.bank.charges(ORDER)).isEqualTo(first == TIME_OUT ? 1 : 2);
+    assertThat(shop.conflicts(ORDER).contains(DUPLICATE_EFFECT)).isEqualTo(first != TIME_OUT);
   }
 
   @ParameterizedTest

@@ -2,6 +2,8 @@ package dev.handofffence.test.soak;
 
 import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
 
+import dev.handofffence.WorkState;
+import dev.handofffence.test.soak.Told.Mark;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
@@ -48,10 +50,24 @@ final class Resends {
 
   synchronized void checkFollowUps() {
     succeededAt.forEach(
-        (order, time) ->
+        (order, time) -> {
+          if (isSuspendedByDispute(order)) {
+            shop.journal.countOnce(order, "follow-ups that wait for the end of a dispute");
+          } else {
             shop.journal.require(
                 order.lookedUpAt.isAfter(time.plus(Reconciler.DELAY)) || !order.isPaid(),
                 order,
-                "no lookup followed a successful resend"));
+                "no lookup followed a successful resend");
+          }
+        });
+  }
+
+  /** Such a job calls a person, and gets its follow-up when it finishes (protocol section 7). */
+  private boolean isSuspendedByDispute(Order order) {
+    return order.has(Mark.DISPUTED)
+        && shop.oracle
+            .job(order)
+            .filter(job -> job.state() == WorkState.SUSPENDED && job.needsAttention())
+            .isPresent();
   }
 }

@@ -226,6 +226,7 @@ final class Round {
     shop.runWorker();
     shop.oracle.check();
     shop.oracle.checkFinished();
+    shop.resends.checkFollowUps();
   }
 
   /** Resolves or retries the jobs that need it, and returns whether any job was unfinished. */
