@@ -225,6 +225,30 @@ class WebhookMatchingTest {
     assertThat(shop.conflicts("42/bob")).isEmpty();
   }
 
+  @ParameterizedTest
+  @EnumSource(names = {"WEBHOOK", "SETTLEMENT"})
+  void twoChargesBeforeTheJob_stopItUntilAPersonResolvesIt(Shop.Channel channel)
+      throws SQLException {
+    shop.deploy(RECONCILE_BEFORE_RETRY);
+    shop.reconciles = true;
+    shop.attempt("earlier"); // a settlement report needs a known contract
+    UUID providerKey = shop.futureProviderKey(ORDER);
+    shop.report(shop.bank.create(ORDER, providerKey, Bank.Status.PAID), channel);
+    shop.report(shop.bank.create(ORDER, providerKey, Bank.Status.PAID), channel);
+
+    shop.enqueue(ORDER);
+    shop.settle();
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+    assertThat(shop.view(ORDER).needsAttention()).isTrue();
+    assertThat(shop.conflicts(ORDER)).containsExactly(WorkConflict.Kind.DUPLICATE_EFFECT);
+
+    shop.resolve(shop.byId(ORDER), Shop.evidence(shop.bank.first(ORDER)));
+    shop.settle();
+    assertThat(shop.bank.requests(ORDER)).isZero();
+    assertThat(shop.callbacks(ORDER)).containsExactly(new Notification(SUCCEEDED, Effect.YES));
+    assertThat(shop.conflicts(ORDER)).containsExactly(WorkConflict.Kind.DUPLICATE_EFFECT);
+  }
+
   private Operation foreign(Bank.Status status) {
     return shop.bank.create(ORDER + "/another-application", UUID.randomUUID(), status);
   }

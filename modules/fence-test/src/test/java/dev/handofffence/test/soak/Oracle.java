@@ -248,6 +248,12 @@ final class Oracle {
           order,
           "a conflict reports an operation as its duplicate");
       order.mark(Mark.DUPLICATE_REPORTED, true);
+      // This kind takes precedence if no request explains two charges (protocol section 5).
+      if (order.hasLostAttempt
+          && order.records.wasChargedTwice()
+          && conflict.isResolutionRequired()) {
+        order.mark(Mark.DISPUTED, true);
+      }
     }
   }
 
