@@ -166,8 +166,7 @@ public sealed interface Cause {
       if (to.old.followUpAt == null) {
         return;
       }
-      if (to.contradictions().stream()
-          .anyMatch(each -> each.kind() == WorkConflict.Kind.DUPLICATE_EFFECT)) {
+      if (Conflicts.wasAppliedTwice(to.ledger)) {
         to.row.followUpAt = null;
       } else if (worker != null && isComplete && sawEverything(to.ledger, worker)) {
         to.row.followUpAt = null;

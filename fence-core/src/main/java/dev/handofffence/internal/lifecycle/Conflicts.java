@@ -16,6 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Finds the contradictions in a {@link Ledger} (protocol section 5). They call for an operator, and
@@ -46,6 +47,10 @@ final class Conflicts {
     return conflicts.found;
   }
 
+  static boolean wasAppliedTwice(Ledger ledger) {
+    return new Conflicts(ledger).countEffects(Operation::hasSuccess) > 1;
+  }
+
   private void findDoubtfulEffects() {
     for (Success success : ledger.successes) {
       String operation = requireNonNullElse(success.operation().reference(), "");
@@ -64,10 +69,10 @@ final class Conflicts {
   }
 
   private void findDuplicates() {
-    long effects = countEffects();
-    if (effects > 1) {
-      found.add(new Conflict(DUPLICATE_EFFECT, Long.toString(effects)));
-    }
+    // After a loss, an operation may look open only because its rejection was lost.
+    boolean hasLoss = ledger.requests.stream().anyMatch(Request::isLoss);
+    addDuplicates("accepted", each -> each.hasSuccess() || (each.isOpen() && !hasLoss));
+    addDuplicates("applied", Operation::hasSuccess);
     if (ledger.hasSuccess() && ledger.attempts().filter(ledger::mayHaveEffect).count() > 1) {
       // The follow-up lookup checks the requests that preceded a resend.
       for (Request open :
@@ -76,6 +81,13 @@ final class Conflicts {
           found.add(new Conflict(POSSIBLE_DUPLICATE, subject(open)));
         }
       }
+    }
+  }
+
+  /** Adds a conflict for each effect after the first, so that only a higher count is news. */
+  private void addDuplicates(String stage, Predicate<Operation> hasReachedStage) {
+    for (long number = countEffects(hasReachedStage); number > 1; number--) {
+      found.add(new Conflict(DUPLICATE_EFFECT, stage + " " + number));
     }
   }
 
@@ -109,15 +121,12 @@ final class Conflicts {
         && ledger.requests.stream().noneMatch(ledger::mayHaveEffect);
   }
 
-  /** Returns the smallest number of operations that explains all successes and pending reports. */
-  private long countEffects() {
+  /** Returns the smallest number of operations that explains the reports of the matching ones. */
+  private long countEffects(Predicate<Operation> matches) {
     if (!ledger.requests.isEmpty() && allRequestsAre(ProviderSafety.IDEMPOTENT)) {
       return 0;
     }
-    // After a loss, an operation may look open only because its rejection was lost.
-    boolean hasLoss = ledger.requests.stream().anyMatch(Request::isLoss);
-    List<Operation> effects =
-        only(ledger.operations, each -> each.hasSuccess() || (each.isOpen() && !hasLoss));
+    List<Operation> effects = only(ledger.operations, matches);
     List<Operation> named = only(effects, each -> each.reference() != null);
     List<Operation> unnamed = only(effects, each -> each.reference() == null && each.isOfAttempt());
     if (allRequestsAre(ProviderSafety.PROVIDER_KEYED)) {

@@ -1,0 +1,153 @@
+package dev.handofffence.evidence;
+
+import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
+import static dev.handofffence.evidence.Bank.Reply.ACCEPT;
+import static dev.handofffence.evidence.Bank.Reply.PAY_THEN_TIME_OUT;
+import static dev.handofffence.evidence.Shop.ORDER;
+import static dev.handofffence.operator.WorkConflict.Kind.DUPLICATE_EFFECT;
+import static dev.handofffence.operator.WorkConflict.Kind.REJECTED_EFFECT;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.Effect;
+import dev.handofffence.Evidence;
+import dev.handofffence.WorkState;
+import dev.handofffence.evidence.Bank.Operation;
+import dev.handofffence.evidence.Shop.Channel;
+import java.sql.SQLException;
+import java.util.UUID;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Tests that a second charge gets a conflict however it first shows: in an operator's finding, when
+ * a loss is dismissed, or together with another contradiction.
+ */
+class HiddenDuplicateTest {
+
+  @AutoClose private final Shop shop = new Shop();
+
+  private volatile boolean isSearchLagging = true;
+
+  @BeforeEach
+  void deployWithoutKeys() {
+    shop.deploy(RECONCILE_BEFORE_RETRY);
+    shop.reconciles = true;
+    shop.reconciler =
+        (work, cancellation) ->
+            isSearchLagging
+                ? Evidence.notFound()
+                : Evidence.allOf(
+                    shop.bank.search(work.providerKey()).stream().map(Shop::evidence).toList());
+  }
+
+  @Test
+  void operatorFindsAChargeBesideThePendingOne() {
+    pendingResend();
+
+    shop.resolve(shop.byId(ORDER), Shop.evidence(shop.bank.first(ORDER)));
+
+    assertThat(shop.conflicts(ORDER)).containsExactly(DUPLICATE_EFFECT);
+  }
+
+  @Test
+  void operatorFindsAChargeBesideTheDisputedOne() throws SQLException {
+    UUID providerKey = shop.futureProviderKey(ORDER);
+    shop.webhook(charge(providerKey));
+    shop.attempt(ORDER);
+    shop.settle();
+
+    shop.resolve(shop.byId(ORDER), Shop.evidence(charge(providerKey)));
+
+    assertThat(shop.conflicts(ORDER)).containsExactly(DUPLICATE_EFFECT);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void operatorConfirmsTheOnlyCharge_withoutAConflict(boolean namesIt) {
+    shop.attempt(ORDER, ACCEPT);
+    Operation only = shop.bank.first(ORDER).pay();
+
+    shop.resolve(shop.byId(ORDER), namesIt ? Shop.evidence(only) : Evidence.applied("receipt"));
+    shop.webhook(only);
+
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
+    assertThat(shop.conflicts(ORDER)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void pendingChargeIsReportedAfterALossWasDismissed(Channel channel) {
+    Operation resend = pendingResend();
+    succeedDuringALosslessFailover();
+
+    shop.report(resend.pay(), channel);
+
+    assertThat(shop.conflicts(ORDER)).containsExactly(DUPLICATE_EFFECT);
+  }
+
+  @Test
+  void pendingChargeIsFollowedUpAfterALossWasDismissed() {
+    Operation resend = pendingResend();
+    succeedDuringALosslessFailover();
+    isSearchLagging = false;
+    shop.runLater();
+
+    resend.pay();
+    shop.settle();
+
+    assertThat(shop.conflicts(ORDER)).containsExactly(DUPLICATE_EFFECT);
+  }
+
+  @Test
+  void acknowledgedDuplicate_isReportedAgainWhenItIsPaid() {
+    Operation resend = pendingResend();
+    shop.webhook(shop.bank.first(ORDER));
+    shop.store.operator().acknowledge(shop.store.operator().conflicts().get(0), Payment.AUDIT);
+
+    shop.webhook(resend.pay());
+    shop.report(resend, Channel.SETTLEMENT);
+
+    assertThat(shop.conflicts(ORDER)).containsExactly(DUPLICATE_EFFECT);
+  }
+
+  @Test
+  void duplicateThatArrivesWithAReversal_outlastsTheResolution() throws SQLException {
+    UUID providerKey = shop.futureProviderKey(ORDER);
+    shop.webhook(charge(providerKey));
+    shop.webhook(charge(providerKey));
+    Operation reversed = charge(providerKey);
+    shop.webhook(reversed);
+    shop.webhook(reversed.decline());
+    shop.attempt(ORDER);
+    shop.settle();
+    assertThat(shop.conflicts(ORDER)).contains(REJECTED_EFFECT);
+
+    shop.resolve(shop.byId(ORDER), Shop.evidence(shop.bank.first(ORDER)));
+
+    assertThat(shop.conflicts(ORDER)).containsExactly(DUPLICATE_EFFECT);
+  }
+
+  private Operation charge(UUID providerKey) {
+    return shop.bank.create(ORDER, providerKey, Bank.Status.PAID);
+  }
+
+  /** Returns the operation of a resend, after the lookups have missed the first charge. */
+  private Operation pendingResend() {
+    shop.attempt(ORDER, PAY_THEN_TIME_OUT, ACCEPT);
+    shop.runLater();
+    shop.run();
+    assertThat(shop.state(ORDER)).isEqualTo(WorkState.PENDING);
+    return shop.bank.operations(ORDER).get(1);
+  }
+
+  private void succeedDuringALosslessFailover() {
+    shop.disconnectStandby();
+    shop.failOver();
+    shop.webhook(shop.bank.first(ORDER));
+    shop.confirmNoDataLoss();
+  }
+}
