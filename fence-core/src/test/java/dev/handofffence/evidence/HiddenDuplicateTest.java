@@ -1,5 +1,6 @@
 package dev.handofffence.evidence;
 
+import static dev.handofffence.ProviderSafety.IDEMPOTENT;
 import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
 import static dev.handofffence.evidence.Bank.Reply.ACCEPT;
 import static dev.handofffence.evidence.Bank.Reply.PAY_THEN_TIME_OUT;
@@ -129,6 +130,51 @@ class HiddenDuplicateTest {
     shop.resolve(shop.byId(ORDER), Shop.evidence(shop.bank.first(ORDER)));
 
     assertThat(shop.conflicts(ORDER)).containsExactly(DUPLICATE_EFFECT);
+  }
+
+  @Test
+  void lossIsTheFirstRequestThatIsNotIdempotent() {
+    shop.deploy(IDEMPOTENT);
+    shop.attempt(ORDER, PAY_THEN_TIME_OUT);
+    shop.resolve(shop.byId(ORDER), Evidence.notApplied());
+    shop.deploy(RECONCILE_BEFORE_RETRY);
+    shop.bank.beforeResponse =
+        second -> {
+          shop.webhook(second);
+          shop.webhook(shop.bank.first(ORDER));
+          shop.disconnectStandby();
+          shop.failOver();
+        };
+
+    shop.settle();
+
+    assertThat(shop.bank.charges(ORDER)).isEqualTo(2);
+    assertThat(shop.conflicts(ORDER)).contains(DUPLICATE_EFFECT);
+  }
+
+  @Test
+  void operatorFindsAChargeBesideAReversedOne_withoutAConflict() {
+    Operation reversed = pendingResend().decline();
+    shop.webhook(reversed);
+    shop.webhook(reversed, Shop.Match.BY_PROVIDER_KEY, Bank.Status.PAID);
+
+    shop.resolve(shop.byId(ORDER), Shop.evidence(shop.bank.first(ORDER)));
+
+    assertThat(shop.conflicts(ORDER)).isEmpty();
+  }
+
+  @Test
+  void lateSuccessOfAReversedCharge_isNoDuplicateOfTheRetry() {
+    shop.attempt(ORDER, ACCEPT);
+    Operation reversed = shop.bank.first(ORDER).decline();
+    shop.webhook(reversed);
+    shop.retry(shop.byId(ORDER).includingRejected());
+    shop.settle();
+
+    shop.webhook(reversed, Shop.Match.BY_PROVIDER_KEY, Bank.Status.PAID);
+
+    assertThat(shop.bank.charges(ORDER)).isOne();
+    assertThat(shop.conflicts(ORDER)).containsExactly(REJECTED_EFFECT);
   }
 
   private Operation charge(UUID providerKey) {

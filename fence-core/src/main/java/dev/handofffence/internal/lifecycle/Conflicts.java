@@ -48,7 +48,15 @@ final class Conflicts {
   }
 
   static boolean wasAppliedTwice(Ledger ledger) {
-    return new Conflicts(ledger).countEffects(Operation::hasSuccess) > 1;
+    return new Conflicts(ledger).countApplied() > 1;
+  }
+
+  /** Whether a further operation has been accepted or applied, beside one that still stands. */
+  static boolean hasNewDuplicate(Ledger earlier, Ledger later) {
+    Conflicts before = new Conflicts(earlier);
+    Conflicts after = new Conflicts(later);
+    return after.countApplied() > Math.max(1, before.countApplied())
+        || after.countAppliedOrOpen() > Math.max(1, before.countAppliedOrOpen());
   }
 
   private void findDoubtfulEffects() {
@@ -69,10 +77,10 @@ final class Conflicts {
   }
 
   private void findDuplicates() {
-    // After a loss, an operation may look open only because its rejection was lost.
-    boolean hasLoss = ledger.requests.stream().anyMatch(Request::isLoss);
-    addDuplicates("accepted", each -> each.hasSuccess() || (each.isOpen() && !hasLoss));
-    addDuplicates("applied", Operation::hasSuccess);
+    long effects = countEffects(each -> each.hasSuccess() || isKnownToBeOpen(each));
+    if (effects > 1) {
+      found.add(new Conflict(DUPLICATE_EFFECT, Long.toString(effects)));
+    }
     if (ledger.hasSuccess() && ledger.attempts().filter(ledger::mayHaveEffect).count() > 1) {
       // The follow-up lookup checks the requests that preceded a resend.
       for (Request open :
@@ -81,13 +89,6 @@ final class Conflicts {
           found.add(new Conflict(POSSIBLE_DUPLICATE, subject(open)));
         }
       }
-    }
-  }
-
-  /** Adds a conflict for each effect after the first, so that only a higher count is news. */
-  private void addDuplicates(String stage, Predicate<Operation> hasReachedStage) {
-    for (long number = countEffects(hasReachedStage); number > 1; number--) {
-      found.add(new Conflict(DUPLICATE_EFFECT, stage + " " + number));
     }
   }
 
@@ -119,6 +120,26 @@ final class Conflicts {
         && ledger.successes.stream()
             .noneMatch(each -> each.report().source() == Fact.Source.OPERATOR)
         && ledger.requests.stream().noneMatch(ledger::mayHaveEffect);
+  }
+
+  private long countApplied() {
+    return countEffects(this::isApplied);
+  }
+
+  private long countAppliedOrOpen() {
+    return countEffects(each -> isApplied(each) || isKnownToBeOpen(each));
+  }
+
+  /** Whether an operation has a success that no rejection contradicts. */
+  private boolean isApplied(Operation operation) {
+    return ledger.successes.stream()
+        .anyMatch(
+            each -> each.operation().equals(operation) && each.standing() != Standing.CONTRADICTED);
+  }
+
+  /** After a loss, an operation may look open only because its rejection was lost. */
+  private boolean isKnownToBeOpen(Operation operation) {
+    return operation.isOpen() && ledger.requests.stream().noneMatch(Request::isLoss);
   }
 
   /** Returns the smallest number of operations that explains the reports of the matching ones. */
