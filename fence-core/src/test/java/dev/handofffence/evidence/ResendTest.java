@@ -538,6 +538,29 @@ class ResendTest {
   }
 
   @Test
+  void retryAfterADoubtfulRejection_withoutAReconciler_callsAPersonWhoCanCancelIt() {
+    shop.enqueue(
+        ORDER, request -> request.retryPolicy(RetryPolicy.maxAttempts(100)), PAY_THEN_TIME_OUT);
+    shop.run();
+    shop.bank.first(ORDER).decline();
+    shop.disconnectStandby();
+    shop.failOver();
+    isQueueing = false;
+    shop.settle();
+    shop.retry(shop.byId(ORDER).includingRejected());
+    shop.deploy(ProviderSafety.MANUAL_RESOLUTION);
+
+    run(30, ofMinutes(65));
+    assertThat(shop.state(ORDER)).isEqualTo(READY);
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.NO);
+    assertThat(shop.view(ORDER).code()).contains("lookup_failed");
+    assertThat(shop.view(ORDER).needsAttention()).isTrue();
+
+    assertThat(shop.cancel(ORDER).state()).isEqualTo(WorkState.CANCELED);
+    assertThat(shop.bank.requests(ORDER)).isOne();
+  }
+
+  @Test
   void followUpThatNoWorkerMakes_isReportedUntilAPersonErasesTheJob() {
     permitResend(TIME_OUT);
     shop.run();

@@ -229,7 +229,7 @@ final class Round {
     shop.resends.checkFollowUps();
   }
 
-  /** Resolves or retries the jobs that need it, and returns whether any job was unfinished. */
+  /** Helps the jobs that need it, and returns whether any job was unfinished. */
   private boolean finishSome() {
     shop.oracle.check();
     List<Order> open = shop.orders().stream().filter(it -> !shop.oracle.isFinished(it)).toList();
@@ -244,6 +244,8 @@ final class Round {
       operator.resolve(order, job);
     } else if (job.state() == WorkState.SUSPENDED) {
       operator.retry(order, job);
+    } else if (job.needsAttention() && new Unattended(shop).cannotResend(order)) {
+      operator.cancel(order, job);
     }
   }
 

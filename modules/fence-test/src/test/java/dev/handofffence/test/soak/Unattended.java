@@ -159,7 +159,7 @@ record Unattended(Shop shop) {
   }
 
   /** Whether an earlier release has permitted a resend that the current one cannot look up. */
-  private boolean cannotResend(Order order) {
+  boolean cannotResend(Order order) {
     return !order.deployment.reconciles()
         && job(order).state() == WorkState.READY
         && job(order).code().equals(Optional.of("lookup_failed"));
