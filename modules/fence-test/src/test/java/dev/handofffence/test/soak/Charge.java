@@ -84,6 +84,9 @@ record Charge(Shop shop, Deployment deployment, Endpoint endpoint, StalledWorker
               .ifThrown(SocketTimeoutException.class, e -> WorkExit.ambiguous("timeout"))
               .thenSend(key -> send(order, key, wasCanceled));
       shop.journal.log(order, "the attempt returns " + exit.getClass().getSimpleName());
+      if (exit instanceof WorkExit.Ambiguous || exit instanceof WorkExit.Pending) {
+        order.mark(Told.Mark.REPORTED_LATE, order.has(Told.Mark.FINISHED_WITHOUT_EFFECT));
+      }
       return exit;
     } finally {
       order.runningAttempts.decrementAndGet();

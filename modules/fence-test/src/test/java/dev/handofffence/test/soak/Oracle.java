@@ -160,6 +160,9 @@ final class Oracle {
       order.mark(
           Mark.FINISHED_WITHOUT_EFFECT, job.state().isTerminal() && job.effect() == Effect.NO);
       order.mark(Mark.DOUBTED_BY_FAILOVER, false);
+      order.mark(Mark.REPORTED_LATE, false);
+    } else if (order.has(Mark.REPORTED_LATE) && !order.has(Mark.DOUBTED_BY_FAILOVER)) {
+      order.mark(Mark.FINISHED_WITHOUT_EFFECT, false); // a later failover is not the cause
     }
     if (reportedPayments(order) > 0) {
       require(

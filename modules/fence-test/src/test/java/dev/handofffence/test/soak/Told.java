@@ -27,6 +27,8 @@ record Told(
     FINISHED_WITHOUT_EFFECT,
     /** A failover followed {@link #FINISHED_WITHOUT_EFFECT}. */
     DOUBTED_BY_FAILOVER,
+    /** An attempt reported an open outcome after {@link #FINISHED_WITHOUT_EFFECT}. */
+    REPORTED_LATE,
     /** A conflict has disputed a success since the effect was last known. */
     DISPUTED,
     /** A conflict has reported a second charge. */

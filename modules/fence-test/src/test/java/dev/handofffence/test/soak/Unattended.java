@@ -132,7 +132,11 @@ record Unattended(Shop shop) {
     } else if (order.has(Mark.DOUBTED_BY_FAILOVER)) {
       // Failovers has checked the alert that these jobs shared.
       leave(order, "a failover made the effect of a finished job unknown");
-      shop.journal.require(!isCounted, order, "a job's alert outlasts that of its failover");
+      // A late report can have added a doubt of its own, which the unknown effect does not show.
+      shop.journal.require(
+          !isCounted || order.has(Mark.REPORTED_LATE),
+          order,
+          "a job's alert outlasts that of its failover");
     } else {
       leave(order, "a finished job has an open request");
       requireAlert(isCounted, order, "a finished and ambiguous");
