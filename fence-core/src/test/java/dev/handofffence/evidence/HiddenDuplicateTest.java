@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
+import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
 import dev.handofffence.evidence.Bank.Operation;
 import dev.handofffence.evidence.Shop.Channel;
@@ -175,6 +176,24 @@ class HiddenDuplicateTest {
 
     assertThat(shop.bank.charges(ORDER)).isOne();
     assertThat(shop.conflicts(ORDER)).containsExactly(REJECTED_EFFECT);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void purgeForgetsTheSafetyOfTheRequests(ProviderSafety enqueuedAs) {
+    shop.deploy(enqueuedAs);
+    shop.enqueue(ORDER);
+    shop.deploy(RECONCILE_BEFORE_RETRY);
+    shop.namesSuccesses = false;
+    shop.run();
+    Operation lost = charge(shop.work(ORDER).providerKey());
+    shop.purge();
+
+    shop.webhook(shop.bank.first(ORDER));
+    assertThat(shop.conflicts(ORDER)).isEmpty();
+    shop.report(lost, Channel.SETTLEMENT);
+
+    assertThat(shop.conflicts(ORDER)).containsExactly(DUPLICATE_EFFECT);
   }
 
   private Operation charge(UUID providerKey) {

@@ -144,11 +144,12 @@ final class Conflicts {
 
   /** Returns the smallest number of operations that explains the reports of the matching ones. */
   private long countEffects(Predicate<Operation> matches) {
-    if (!ledger.requests.isEmpty() && allRequestsAre(ProviderSafety.IDEMPOTENT)) {
-      return 0;
-    }
     List<Operation> effects = only(ledger.operations, matches);
     List<Operation> named = only(effects, each -> each.reference() != null);
+    if (!ledger.requests.isEmpty() && allRequestsAre(ProviderSafety.IDEMPOTENT)) {
+      // Purged requests may have had another safety than that with which the job was enqueued.
+      return ledger.attempts().map(Request::report).anyMatch(Job::isStandIn) ? named.size() : 0;
+    }
     List<Operation> unnamed = only(effects, each -> each.reference() == null && each.isOfAttempt());
     if (allRequestsAre(ProviderSafety.PROVIDER_KEYED)) {
       // The provider answers every request with the same operation, and thus the same result.

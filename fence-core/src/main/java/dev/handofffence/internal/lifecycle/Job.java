@@ -257,6 +257,11 @@ public final class Job {
     return List.of(new Fact(kind, Fact.Source.WORKER, 0, 0, null, null, null, enqueued(), 0));
   }
 
+  /** Whether a fact is one of {@link #purgedFacts}. No claim has the generation 0. */
+  static boolean isStandIn(Fact fact) {
+    return fact.source() == Fact.Source.WORKER && fact.generation() == 0;
+  }
+
   /** An attempt can also report after the purge, so the remaining facts must explain the effect. */
   private boolean hasKeptAttempts() {
     List<Fact> kept = Fact.only(facts.outcomes(), fact -> !fact.isListing());
