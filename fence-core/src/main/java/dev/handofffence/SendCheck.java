@@ -25,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  *       rejection becomes ambiguous, because it may be about the later request.
  * </ul>
  *
+ * <p>The check corrects no other exit. If you report the timeout of a permitted request as having
+ * no effect, the job can be sent again.
+ *
  * <p><b>Check every request that can cause the effect, or none.</b> This includes retries and
  * redirects. If one request bypasses the check and a checked one is then not permitted, the library
  * concludes that nothing was sent.
