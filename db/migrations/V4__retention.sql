@@ -73,37 +73,22 @@ CREATE FUNCTION durable.awaits_follow_up(follow_up_at timestamptz) RETURNS boole
     RETURN (follow_up_at > pg_catalog.now() - interval '7 days') IS TRUE;
 
 -- Reduces finished jobs to tombstones. The caller has locked their work rows, or has deleted them to remove the jobs.
--- With keep_references, a job that has a reference keeps its facts, without their results, so that late evidence can
--- still be judged.
+-- With keep_facts, the jobs keep their facts without the results, so that late evidence is judged as before.
 --
 -- Throughout this file, an array of job IDs is turned into a table k of primary keys and then joined. This forces one
 -- index lookup per job. With the simpler "scope_key = scope AND work_id = ANY (...)", PostgreSQL 16 may scan the whole
 -- scope.
-CREATE FUNCTION durable.purge_jobs(scope bigint, jobs uuid[], keep_references boolean) RETURNS void
+CREATE FUNCTION durable.purge_jobs(scope bigint, jobs uuid[], keep_facts boolean) RETURNS void
     LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp
 AS
 $$
 DECLARE
-    owned           text;
-    with_references uuid[];
-    others          uuid[];
+    owned text;
 BEGIN
     IF cardinality(jobs) = 0 THEN
         RETURN;
     END IF;
-    with_references := ARRAY(SELECT j.id
-                             FROM unnest(jobs) j (id)
-                             WHERE keep_references
-                               AND (EXISTS (SELECT FROM durable.permit p
-                                            WHERE p.scope_key = scope AND p.work_id = j.id
-                                              AND (p.reference <> '') IS TRUE
-                                            OFFSET 0)
-                                 OR EXISTS (SELECT FROM durable.outcome o
-                                            WHERE o.scope_key = scope AND o.work_id = j.id
-                                              AND (o.reference <> '') IS TRUE
-                                            OFFSET 0)));
-    others := ARRAY(SELECT unnest(jobs) EXCEPT SELECT unnest(with_references));
     -- A tombstone needs its state, and finished_at, which determines when its key expires. A succeeded job may have
     -- neither in this row yet.
     UPDATE durable.work w
@@ -111,7 +96,7 @@ BEGIN
         headers     = NULL,
         description = NULL,
         follow_up_at = NULL,
-        reference   = CASE WHEN keep_references
+        reference   = CASE WHEN keep_facts
                                THEN (SELECT s.reference
                                      FROM durable.work_state s
                                      WHERE s.scope_key = scope AND s.work_id = w.work_id) END,
@@ -131,17 +116,19 @@ BEGIN
     WHERE (c.scope_key = scope) IS TRUE AND c.work_id = ANY (jobs);
     FOREACH owned IN ARRAY durable.tables_with('work_id')
         LOOP
-            CONTINUE WHEN owned IN ('work', 'operator_command');
+            CONTINUE WHEN owned IN ('work', 'operator_command') OR (keep_facts AND owned IN ('permit', 'outcome'));
             EXECUTE format('DELETE FROM durable.%I t USING (SELECT $1, unnest($2)) k (s, id) '
                            'WHERE t.scope_key = ANY (ARRAY [k.s]) AND t.work_id = k.id', owned)
-                USING scope, CASE WHEN owned IN ('permit', 'outcome') THEN others ELSE jobs END;
+                USING scope, jobs;
         END LOOP;
-    UPDATE durable.permit p SET result = NULL
-    FROM (SELECT scope, unnest(with_references)) k (s, id)
-    WHERE p.scope_key = ANY (ARRAY [k.s]) AND p.work_id = k.id AND p.result IS NOT NULL;
-    UPDATE durable.outcome o SET result = NULL
-    FROM (SELECT scope, unnest(with_references)) k (s, id)
-    WHERE o.scope_key = ANY (ARRAY [k.s]) AND o.work_id = k.id AND o.result IS NOT NULL;
+    IF keep_facts THEN
+        UPDATE durable.permit p SET result = NULL
+        FROM (SELECT scope, unnest(jobs)) k (s, id)
+        WHERE p.scope_key = ANY (ARRAY [k.s]) AND p.work_id = k.id AND p.result IS NOT NULL;
+        UPDATE durable.outcome o SET result = NULL
+        FROM (SELECT scope, unnest(jobs)) k (s, id)
+        WHERE o.scope_key = ANY (ARRAY [k.s]) AND o.work_id = k.id AND o.result IS NOT NULL;
+    END IF;
 END
 $$;
 
@@ -387,9 +374,9 @@ BEGIN
 END
 $$;
 
--- Erases one job: purges it immediately, and removes its references, and its fingerprint and provider key, which could
--- be used to guess the payload. Returns no row if the job does not exist. The column refusal explains why the job
--- cannot be erased, and is null on success.
+-- Erases one job: purges it immediately, and removes its facts, and its fingerprint and provider key, which could be
+-- used to guess the payload. A lost attempt with the generation 0 stands for the erased requests. Returns no row if the
+-- job does not exist. The column refusal explains why the job cannot be erased, and is null on success.
 CREATE FUNCTION durable.erase_work(scope_name text, job_contract text, job_key text, erased_by text, erase_reason text)
     RETURNS TABLE (job uuid, refusal text)
     LANGUAGE plpgsql SECURITY DEFINER
@@ -414,7 +401,9 @@ BEGIN
     END IF;
     SELECT w.work_id,
            w.fingerprint = ''
-               AND NOT EXISTS (SELECT FROM durable.outcome o WHERE o.scope_key = scope AND o.work_id = w.work_id)
+               AND NOT EXISTS (SELECT FROM durable.outcome o
+                               WHERE o.scope_key = scope AND o.work_id = w.work_id
+                                 AND (o.source, o.lease_generation) <> ('lost_attempt', 0))
     INTO job, is_erased
     FROM durable.work w
     WHERE w.scope_key = scope AND w.idempotency_key = job_key AND w.contract_name = job_contract
@@ -444,6 +433,12 @@ BEGIN
         UPDATE durable.work w
         SET fingerprint = '', provider_key = DEFAULT
         WHERE w.scope_key = scope AND w.work_id = job;
+        -- Nothing is known to have protected the erased requests. The fast path for successes leaves the effect null.
+        INSERT INTO durable.outcome (scope_key, work_id, entry, lease_generation, revision, source, provider_safety, kind)
+        SELECT scope, job, 1, 0, 0, 'lost_attempt', 'manual_resolution',
+               CASE w.effect WHEN 'unknown' THEN 'unanswered' ELSE 'applied' END::durable.fact_kind
+        FROM durable.work w
+        WHERE w.scope_key = scope AND w.work_id = job AND w.effect IS DISTINCT FROM 'no';
         INSERT INTO durable.operator_command (scope_key, command_id, fingerprint, kind, work_id,
                                               actor, reason, affected)
         VALUES (scope, gen_random_uuid(), sha256(''), 'erase_work', job, erased_by, erase_reason, 1);

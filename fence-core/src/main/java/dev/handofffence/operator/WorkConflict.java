@@ -44,7 +44,7 @@ public interface WorkConflict {
   enum Kind {
     /**
      * The provider applied or accepted a request that was recorded as having no effect, or that no
-     * attempt can have sent.
+     * attempt can have sent. Also recorded if a request of a purged job becomes open again.
      */
     UNEXPECTED_EFFECT,
     /** The provider applied or accepted a second operation for the job. */

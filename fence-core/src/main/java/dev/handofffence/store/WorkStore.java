@@ -203,8 +203,8 @@ public interface WorkStore {
    * Permanently erases a finished job: its payload, headers, result, history, operator commands,
    * payload fingerprint and provider key. Repeating the call has no effect.
    *
-   * <p>The key, final state and outcome code remain until the key expires. Until then, enqueueing
-   * the key with any payload is reported as a duplicate and creates no job.
+   * <p>The key, final state, effect and outcome code remain until the key expires. Until then,
+   * enqueueing the key with any payload is reported as a duplicate and creates no job.
    *
    * @param scope the job's scope
    * @param contract the name of the job's contract

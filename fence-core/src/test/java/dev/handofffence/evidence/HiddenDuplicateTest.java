@@ -15,6 +15,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
 import dev.handofffence.evidence.Bank.Operation;
 import dev.handofffence.evidence.Shop.Channel;
+import dev.handofffence.operator.SettlementLine;
 import java.sql.SQLException;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
@@ -133,6 +134,29 @@ class HiddenDuplicateTest {
     assertThat(shop.conflicts(ORDER)).containsExactly(DUPLICATE_EFFECT);
   }
 
+  @ParameterizedTest
+  @EnumSource(names = {"PAID", "PROCESSING"})
+  void newChargeInTheReportThatReversesAnAcknowledgedDuplicate(Bank.Status earlier) {
+    Operation resend = pendingResend();
+    shop.webhook(shop.bank.first(ORDER));
+    if (earlier == Bank.Status.PAID) {
+      shop.webhook(resend.pay());
+    }
+    shop.store
+        .operator()
+        .conflicts()
+        .forEach(each -> shop.store.operator().acknowledge(each, Payment.AUDIT));
+    Operation third = charge(resend.providerKey);
+
+    shop.reconcile(
+        false,
+        SettlementLine.rejected(resend.decline().reference, "reversed"),
+        SettlementLine.applied(third.reference).providerKey(third.providerKey));
+
+    assertThat(shop.bank.charges(ORDER)).isEqualTo(2);
+    assertThat(shop.conflicts(ORDER)).contains(DUPLICATE_EFFECT);
+  }
+
   @Test
   void lossIsTheFirstRequestThatIsNotIdempotent() {
     shop.deploy(IDEMPOTENT);
@@ -180,7 +204,7 @@ class HiddenDuplicateTest {
 
   @ParameterizedTest
   @EnumSource
-  void purgeForgetsTheSafetyOfTheRequests(ProviderSafety enqueuedAs) {
+  void purgeKeepsTheSafetyOfTheRequests(ProviderSafety enqueuedAs) {
     shop.deploy(enqueuedAs);
     shop.enqueue(ORDER);
     shop.deploy(RECONCILE_BEFORE_RETRY);

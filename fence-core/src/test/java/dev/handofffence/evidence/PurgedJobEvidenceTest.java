@@ -103,10 +103,22 @@ class PurgedJobEvidenceTest {
   }
 
   @Test
-  void chargeThatNoRequestExplains_reportsTheSkippedCallback() {
+  void chargeOfARequestThatWasRuledOut_reportsTheSkippedCallback() {
     shop.attempt(ORDER, TIME_OUT);
     shop.cancel(ORDER);
     shop.resolve(shop.byId(ORDER), Evidence.notApplied());
+    purge();
+
+    shop.webhook(shop.bank.create(ORDER, shop.work(ORDER).providerKey(), Bank.Status.PAID));
+
+    assertCallbackSkipped(Effect.NO, Effect.YES);
+    assertThat(shop.conflicts(ORDER)).contains(WorkConflict.Kind.UNEXPECTED_EFFECT);
+  }
+
+  @Test
+  void chargeThatNoRequestExplains_reportsTheSkippedCallback() {
+    shop.enqueue(ORDER);
+    shop.cancel(ORDER);
     purge();
 
     shop.webhook(shop.bank.create(ORDER, shop.work(ORDER).providerKey(), Bank.Status.PAID));

@@ -98,7 +98,13 @@ class ErasureTest {
 
     eraseJob();
 
-    assertThat(tablesWithRows("work_id")).containsExactly("operator_command", "work");
+    assertThat(tablesWithRows("work_id")).containsExactly("operator_command", "outcome", "work");
+    assertThat(
+            select(
+                "string_agg(concat_ws(' ', kind, source, reference, code, result, destination), ',')",
+                "outcome",
+                "acme"))
+        .isEqualTo("applied lost_attempt");
     assertThat(contents("other")).isEqualTo(other);
   }
 
@@ -113,7 +119,10 @@ class ErasureTest {
 
     clock.advance(Duration.ofDays(2));
     store.purge(policy, Duration.ofHours(1));
-    assertThat(tablesWithRows("work_id")).containsExactly("operator_command", "work");
+    assertThat(tablesWithRows("work_id"))
+        .containsExactly("operator_command", "outcome", "permit", "work");
+    assertThat(select("count(result)", "permit", "acme")).isEqualTo("0");
+    assertThat(select("count(result)", "outcome", "acme")).isEqualTo("0");
 
     clock.advance(Duration.ofDays(6));
     store.purge(policy, Duration.ofHours(1));
@@ -151,7 +160,9 @@ class ErasureTest {
     assertThat(tablesWithRows("scope_key")).isEqualTo(ScopedRows.tables(database));
     database.executeWithoutTriggers(
         "DELETE FROM durable.dispatch; DELETE FROM durable.completion_event; DELETE FROM durable.conflict;"
-            + " UPDATE durable.permit SET state = 'applied'; UPDATE durable.work SET payload = 'x'");
+            + " UPDATE durable.permit SET state = 'applied', result = 'x';"
+            + " UPDATE durable.outcome SET reference = 'r', code = 'c', result = 'x';"
+            + " UPDATE durable.work SET payload = 'x'");
     ScopedRows.insert(database, "other");
     return contents("other");
   }

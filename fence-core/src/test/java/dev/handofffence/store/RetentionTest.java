@@ -496,7 +496,7 @@ class RetentionTest {
 
   /**
    * Summarizes what is stored for a job, in the form "key 1, others 0". The first number counts the
-   * {@code work} row, which holds the job's key. The second counts the job's payload, permits and
+   * {@code work} row, which holds the job's key. The second counts the job's payload, results and
    * history entries.
    */
   private String rowsOf(UUID work) {
@@ -505,7 +505,7 @@ class RetentionTest {
         SELECT format('key %%s, others %%s',
             (SELECT count(*) FROM durable.work WHERE work_id = '%1$s'),
             (SELECT count(payload) FROM durable.work WHERE work_id = '%1$s')
-            + (SELECT count(*) FROM durable.permit WHERE work_id = '%1$s')
+            + (SELECT count(result) FROM durable.permit WHERE work_id = '%1$s')
             + (SELECT count(*) FROM durable.work_event WHERE work_id = '%1$s')
             + (SELECT count(*) FROM durable.work_history WHERE work_id = '%1$s'))
         """

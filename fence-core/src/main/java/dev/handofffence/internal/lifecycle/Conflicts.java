@@ -16,6 +16,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 
 /**
@@ -48,15 +49,25 @@ final class Conflicts {
   }
 
   static boolean wasAppliedTwice(Ledger ledger) {
-    return new Conflicts(ledger).countApplied() > 1;
+    Conflicts conflicts = new Conflicts(ledger);
+    return conflicts.countEffects(conflicts::isApplied) > 1;
   }
 
   /** Whether a further operation has been accepted or applied, beside one that still stands. */
   static boolean hasNewDuplicate(Ledger earlier, Ledger later) {
     Conflicts before = new Conflicts(earlier);
     Conflicts after = new Conflicts(later);
-    return after.countApplied() > Math.max(1, before.countApplied())
-        || after.countAppliedOrOpen() > Math.max(1, before.countAppliedOrOpen());
+    return after.hasFurther(before, Conflicts::isApplied)
+        || after.hasFurther(before, Conflicts::isAppliedOrOpen);
+  }
+
+  /** An operation that has been reversed meanwhile makes no room for a new one. */
+  private boolean hasFurther(Conflicts before, BiPredicate<Conflicts, Operation> stands) {
+    List<Operation> standing = only(ledger.operations, each -> stands.test(this, each));
+    long known =
+        before.countEffects(
+            each -> stands.test(before, each) && standing.stream().anyMatch(each::isSameAs));
+    return countEffects(standing::contains) > Math.max(1, known);
   }
 
   private void findDoubtfulEffects() {
@@ -122,12 +133,8 @@ final class Conflicts {
         && ledger.requests.stream().noneMatch(ledger::mayHaveEffect);
   }
 
-  private long countApplied() {
-    return countEffects(this::isApplied);
-  }
-
-  private long countAppliedOrOpen() {
-    return countEffects(each -> isApplied(each) || isKnownToBeOpen(each));
+  private boolean isAppliedOrOpen(Operation operation) {
+    return isApplied(operation) || isKnownToBeOpen(operation);
   }
 
   /** Whether an operation has a success that no rejection contradicts. */
@@ -144,12 +151,11 @@ final class Conflicts {
 
   /** Returns the smallest number of operations that explains the reports of the matching ones. */
   private long countEffects(Predicate<Operation> matches) {
+    if (!ledger.requests.isEmpty() && allRequestsAre(ProviderSafety.IDEMPOTENT)) {
+      return 0;
+    }
     List<Operation> effects = only(ledger.operations, matches);
     List<Operation> named = only(effects, each -> each.reference() != null);
-    if (!ledger.requests.isEmpty() && allRequestsAre(ProviderSafety.IDEMPOTENT)) {
-      // Purged requests may have had another safety than that with which the job was enqueued.
-      return ledger.attempts().map(Request::report).anyMatch(Job::isStandIn) ? named.size() : 0;
-    }
     List<Operation> unnamed = only(effects, each -> each.reference() == null && each.isOfAttempt());
     if (allRequestsAre(ProviderSafety.PROVIDER_KEYED)) {
       // The provider answers every request with the same operation, and thus the same result.

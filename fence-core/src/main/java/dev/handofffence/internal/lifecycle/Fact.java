@@ -64,7 +64,7 @@ public record Fact(
   public enum Source {
     WORKER,
 
-    /** A worker, about an attempt whose permit a failover or restore has lost. */
+    /** A worker, about an attempt whose permit a failover, restore or erasure has removed. */
     LOST_ATTEMPT,
     APPLICATION,
     /** A line of the provider's settlement report, which counts like a webhook. */

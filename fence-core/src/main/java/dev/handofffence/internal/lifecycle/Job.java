@@ -227,8 +227,7 @@ public final class Job {
 
   /** Returns the ledger of the stored outcomes, with the given permits and additional facts. */
   Ledger ledger(List<Permit> permits, List<Fact> added) {
-    List<Fact> all = new ArrayList<>(purgedFacts());
-    all.addAll(facts.outcomes());
+    List<Fact> all = new ArrayList<>(facts.outcomes());
     all.addAll(added);
     all.removeIf(Fact::isListing);
     List<Fact> supported = new ArrayList<>(all);
@@ -240,34 +239,6 @@ public final class Job {
     // Finding a failover lossless does not take back a success that its loss has explained.
     Ledger withLosses = new Ledger(permits, all, enqueued(), policy().timeout());
     return withLosses.effect() == Effect.YES ? withLosses : ledger;
-  }
-
-  /**
-   * Stands in for the facts of a purged job that had no reference, or was erased. Only their
-   * conclusion remains.
-   */
-  private List<Fact> purgedFacts() {
-    boolean wasApplied = row.effect == Effect.YES;
-    boolean wasOpen =
-        row.effect == Effect.UNKNOWN && facts.outcomes().stream().noneMatch(Fact::isSuccess);
-    if (!isPurged() || !(wasApplied || wasOpen) || hasKeptAttempts()) {
-      return List.of();
-    }
-    Fact.Kind kind = wasApplied ? Fact.Kind.APPLIED : Fact.Kind.UNANSWERED;
-    return List.of(new Fact(kind, Fact.Source.WORKER, 0, 0, null, null, null, enqueued(), 0));
-  }
-
-  /** Whether a fact is one of {@link #purgedFacts}. No claim has the generation 0. */
-  static boolean isStandIn(Fact fact) {
-    return fact.source() == Fact.Source.WORKER && fact.generation() == 0;
-  }
-
-  /** An attempt can also report after the purge, so the remaining facts must explain the effect. */
-  private boolean hasKeptAttempts() {
-    List<Fact> kept = Fact.only(facts.outcomes(), fact -> !fact.isListing());
-    return !facts.permits().isEmpty()
-        || (kept.stream().anyMatch(Fact::isOfAttempt)
-            && new Ledger(List.of(), kept, enqueued(), policy().timeout()).effect() == row.effect);
   }
 
   Declaration enqueued() {

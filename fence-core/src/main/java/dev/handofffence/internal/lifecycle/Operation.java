@@ -73,6 +73,12 @@ record Operation(
     };
   }
 
+  /** Whether this is the same operation in another ledger of the job. */
+  boolean isSameAs(Operation other) {
+    return Objects.equals(reference, other.reference)
+        && (reference != null || successes.equals(other.successes));
+  }
+
   boolean hasSuccess() {
     return !successes.isEmpty();
   }
@@ -90,8 +96,7 @@ record Operation(
   boolean mayBeSharedWith(Operation unnamed) {
     return attempts.stream()
         .filter(own -> own.report().is(Fact.Kind.ACCEPTED) && own.declared().allowsRepeats())
-        .anyMatch(
-            own -> unnamed.attempts.stream().anyMatch(other -> own.isLate() || other.isLate()));
+        .anyMatch(own -> unnamed.attempts.stream().anyMatch(own::mayOverlap));
   }
 
   /**

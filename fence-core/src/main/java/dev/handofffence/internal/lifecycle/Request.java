@@ -40,6 +40,11 @@ record Request(
     return !report.equals(firstReport());
   }
 
+  /** Whether two attempts can have run at once. Without a permit, nothing says when one ran. */
+  boolean mayOverlap(Request other) {
+    return isLate() || other.isLate() || permit == null || other.permit == null;
+  }
+
   boolean isLoss() {
     return report.isLoss();
   }
