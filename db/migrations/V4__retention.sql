@@ -434,7 +434,8 @@ BEGIN
         SET fingerprint = '', provider_key = DEFAULT
         WHERE w.scope_key = scope AND w.work_id = job;
         -- Nothing is known to have protected the erased requests. The fast path for successes leaves the effect null.
-        INSERT INTO durable.outcome (scope_key, work_id, entry, lease_generation, revision, source, provider_safety, kind)
+        INSERT INTO durable.outcome (scope_key, work_id, entry, lease_generation, revision, source, provider_safety,
+                                     kind)
         SELECT scope, job, 1, 0, 0, 'lost_attempt', 'manual_resolution',
                CASE w.effect WHEN 'unknown' THEN 'unanswered' ELSE 'applied' END::durable.fact_kind
         FROM durable.work w
