@@ -155,7 +155,7 @@ class StoredRequestTest {
         var rows =
             statement.executeQuery(
                 """
-                SELECT state, rank, name, NOT moved, due_at <= clock_timestamp()
+                SELECT state, rank, name, due_at <= clock_timestamp()
                 FROM durable.dispatch_queue JOIN durable.contract USING (contract_key) WHERE work_id = '%s'
                 """
                     .formatted(work.workId()))) {
@@ -163,8 +163,7 @@ class StoredRequestTest {
       assertThat(rows.getString(1)).isEqualTo("ready");
       assertThat(rows.getInt(2)).as("rank is 9 minus priority").isEqualTo(1);
       assertThat(rows.getString(3)).isEqualTo(SEND.name());
-      assertThat(rows.getBoolean(4)).as("not moved").isTrue();
-      assertThat(rows.getBoolean(5)).as("due").isTrue();
+      assertThat(rows.getBoolean(4)).as("due").isTrue();
     }
   }
 

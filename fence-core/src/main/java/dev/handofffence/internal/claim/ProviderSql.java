@@ -23,14 +23,11 @@ final class ProviderSql {
 
   static final Param<String[]> DECLARATIONS = param("declarations", SQLDataType.CLOB.array());
 
-  /** True if the store ID, epoch and schema version are those that the worker expects. */
-  private static final Condition IS_USABLE = StoreSql.epochNo().isNotNull();
-
   /** The declarations that are not in effect. */
   static final Field<String[]> PENDING = Routines.declareProviders(DECLARATIONS).as("pending");
 
   /** Stores providers and assigns contracts to them. Must follow the preamble. */
-  static final Statement DECLARE = Statement.ofRows(select(PENDING).where(IS_USABLE));
+  static final Statement DECLARE = Statement.ofRows(select(PENDING).where(StoreSql.isUsable()));
 
   private static final ArrayColumn<ProviderResponse, String> KIND =
       ArrayColumn.of("response", "kind", SQLDataType.CLOB, r -> Enums.text(r.kind()));
@@ -55,7 +52,7 @@ final class ProviderSql {
                           .set(RecordResponses.KINDS, KIND.parameter())
                           .set(RecordResponses.RETRY_AFTER_MICROS, RETRY_AFTER.parameter())
                           .build())
-                  .where(IS_USABLE)));
+                  .where(StoreSql.isUsable())));
 
   private ProviderSql() {}
 }

@@ -8,11 +8,11 @@ final class History {
   /** Reads each index that a worker scans from its start: ready, leased, expiring and callbacks. */
   static final List<String> SCANS =
       List.of(
-          "SELECT * FROM durable.dispatch WHERE state = 'ready' AND NOT blocked ORDER BY moved, failover_no",
+          "SELECT * FROM durable.dispatch WHERE state = 'ready' AND NOT blocked ORDER BY failover_no",
           "SELECT * FROM durable.dispatch WHERE state = 'leased' ORDER BY contract_key, leased_at",
           "SELECT * FROM durable.dispatch WHERE state = 'ready' AND least(deadline_at, repeat_until) IS NOT NULL"
-              + " ORDER BY moved, least(deadline_at, repeat_until)",
-          "SELECT * FROM durable.completion_event WHERE NOT moved ORDER BY contract_key, scope_key, due_at");
+              + " ORDER BY least(deadline_at, repeat_until)",
+          "SELECT * FROM durable.completion_event WHERE revision >= 0 ORDER BY contract_key, scope_key, due_at");
 
   /** Removes the dead rows despite an old snapshot. All jobs must have finished. */
   static final String REMOVE_DEAD_JOBS =

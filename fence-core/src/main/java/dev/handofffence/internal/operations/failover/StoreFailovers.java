@@ -115,7 +115,7 @@ public record StoreFailovers(OperatorContext context) implements FailoverAdmin {
     }
     Previews preview = new Previews();
     long cleared = 0;
-    for (String scope : context.ownScopes()) {
+    for (String scope : context.scopeNames()) {
       for (Statement query :
           List.of(FailoverSql.UNFINISHED_IN_DOUBT, FailoverSql.FINISHED_IN_DOUBT)) {
         for (JobPages pages = new JobPages(query, scope); pages.hasNext(); ) {
