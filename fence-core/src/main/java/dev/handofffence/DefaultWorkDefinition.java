@@ -3,7 +3,6 @@ package dev.handofffence;
 import static dev.handofffence.internal.validation.Arguments.invalid;
 import static java.util.Objects.requireNonNull;
 
-import dev.handofffence.internal.jdbc.TenantSchemaSql;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.internal.validation.TimeoutMappings;
 import java.time.Duration;
@@ -13,8 +12,6 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
-import org.jooq.DSLContext;
-import org.jooq.Schema;
 import org.jspecify.annotations.Nullable;
 
 /** The implementation of {@link WorkDefinition}. */
@@ -26,13 +23,13 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
 
   /** What an attempt runs. */
   private sealed interface Body<P, R> {
-    WorkExecutor<P, R> executor(Options<P, R> options);
+    WorkExecutor<P, R> executor();
   }
 
   /** An executor that runs its own handoff. */
   private record Custom<P, R>(WorkExecutor<P, R> own) implements Body<P, R> {
     @Override
-    public WorkExecutor<P, R> executor(Options<P, R> options) {
+    public WorkExecutor<P, R> executor() {
       return own;
     }
   }
@@ -45,11 +42,11 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
       implements Body<P, R> {
 
     @Override
-    public WorkExecutor<P, R> executor(Options<P, R> options) {
+    public WorkExecutor<P, R> executor() {
       return work -> {
         Handoff<Void, R> handoff =
             work.handOff(
-                tx -> options.inTenantSchema(tx, work, own -> authorization.allows(own, work)));
+                tx -> authorization.allows(tx, work));
         return call.apply(settings.apply(handoff)).execute(work);
       };
     }
@@ -64,7 +61,6 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
     LookupDelay lookupDelay = LookupDelay.unbounded();
     @Nullable WorkCompletionHandler<P, R> callback;
     @Nullable WorkBatchCompletionHandler<P, R> batchCallback;
-    @Nullable TenantSchemaSql tenantSchema;
     final List<UnaryOperator<WorkExecutor<P, R>>> decorators = new ArrayList<>();
 
     Options<P, R> copy() {
@@ -76,14 +72,8 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
       copy.lookupDelay = lookupDelay;
       copy.callback = callback;
       copy.batchCallback = batchCallback;
-      copy.tenantSchema = tenantSchema;
       copy.decorators.addAll(decorators);
       return copy;
-    }
-
-    <X extends Exception> boolean inTenantSchema(
-        DSLContext tx, Work<P, R> work, TenantSchemaSql.Callback<X> action) throws X {
-      return tenantSchema == null ? action.run(tx) : tenantSchema.run(tx, work.scope(), action);
     }
   }
 
@@ -189,21 +179,6 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
   }
 
   @Override
-  public WorkDefinition<P, R> tenantSchema(
-      Schema template, Function<String, String> schemaOfScope) {
-    requireNonNull(template, "template");
-    requireNonNull(schemaOfScope, "schemaOfScope");
-    if (body instanceof Custom<P, R>) {
-      throw invalid(
-          "the executor of contract %s runs its own handoff, so it must select the tenant's schema itself"
-              .formatted(contract.name()));
-    } else if (options.tenantSchema != null) {
-      throw invalid("contract %s has two tenant schemas; remove one".formatted(contract.name()));
-    }
-    return with(copy -> copy.tenantSchema = new TenantSchemaSql(template.getName(), schemaOfScope));
-  }
-
-  @Override
   public WorkDefinition<P, R> wrap(UnaryOperator<WorkExecutor<P, R>> decorator) {
     requireNonNull(decorator, "decorator");
     return with(copy -> copy.decorators.add(decorator));
@@ -228,7 +203,7 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
           "contract %s is RECONCILE_BEFORE_RETRY, but its definition has no reconciler; add reconcile(..) or declare MANUAL_RESOLUTION"
               .formatted(contract.name()));
     }
-    WorkExecutor<P, R> executor = requireDeclared(body.executor(options));
+    WorkExecutor<P, R> executor = requireDeclared(body.executor());
     for (UnaryOperator<WorkExecutor<P, R>> decorator : options.decorators) {
       executor = requireDeclared(requireNonNull(decorator.apply(executor), "decorated executor"));
     }
@@ -271,36 +246,12 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
 
   @Override
   public Optional<WorkCompletionHandler<P, R>> completionHandler() {
-    return Optional.ofNullable(options.callback).map(this::singleInTenantSchema);
+    return Optional.ofNullable(options.callback);
   }
 
   @Override
   public Optional<WorkBatchCompletionHandler<P, R>> batchCompletionHandler() {
-    return Optional.ofNullable(options.batchCallback).map(this::batchInTenantSchema);
-  }
-
-  private WorkCompletionHandler<P, R> singleInTenantSchema(WorkCompletionHandler<P, R> callback) {
-    return (tx, work) ->
-        options.<Exception>inTenantSchema(
-            tx,
-            work,
-            own -> {
-              callback.onCompletion(own, work);
-              return true;
-            });
-  }
-
-  /** The jobs of a batch have the same scope. */
-  private WorkBatchCompletionHandler<P, R> batchInTenantSchema(
-      WorkBatchCompletionHandler<P, R> callback) {
-    return (tx, jobs) ->
-        options.<Exception>inTenantSchema(
-            tx,
-            jobs.get(0),
-            own -> {
-              callback.onCompletionBatch(own, jobs);
-              return true;
-            });
+    return Optional.ofNullable(options.batchCallback);
   }
 
   private WorkDefinition<P, R> with(Consumer<Options<P, R>> change) {

@@ -4,7 +4,6 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jooq.DSLContext;
-import org.jooq.Schema;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -135,24 +134,6 @@ public sealed interface WorkDefinition<P, R> permits DefaultWorkDefinition {
    *     adapter, which names the account itself
    */
   WorkDefinition<P, R> account(Function<String, Optional<String>> account);
-
-  /**
-   * Runs the authorization and the completion callback in the schema of the job's tenant. That
-   * schema takes the template's place in the SQL that their {@code tx} renders, and in the search
-   * path. Deferred constraints are checked when the callback returns. This costs two round trips
-   * for each callback. Default: the application's configuration and search path apply unchanged.
-   *
-   * <p>A callback fails with DUR100 and is rolled back if the tenant's schema is unusable, if the
-   * callback has used a table of the template that the tenant also has, or if the template contains
-   * operators, as those of {@code citext}.
-   *
-   * @param template the schema from which your tables' types were generated
-   * @param schemaOfScope returns the exact, unquoted name of the schema for a job's scope
-   * @return a copy with this setting
-   * @throws FenceException DUR100 if this definition has a tenant schema already, or has an
-   *     executor that runs its own handoff
-   */
-  WorkDefinition<P, R> tenantSchema(Schema template, Function<String, String> schemaOfScope);
 
   /**
    * Runs code around every attempt, for example to time it. All other settings still apply, whether

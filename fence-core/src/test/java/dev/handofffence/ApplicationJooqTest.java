@@ -42,18 +42,12 @@ class ApplicationJooqTest {
   private static final String TABLES =
       """
       CREATE SCHEMA tenant_a;
-      CREATE SCHEMA "tenant_B";
-      CREATE SCHEMA "tenant_A";
-      CREATE SCHEMA tenant_forbidden;
       CREATE TABLE public.customer AS SELECT 'pat' AS name, false AS paid;
       CREATE TABLE tenant_a.customer AS SELECT 'ann' AS name, false AS paid;
-      CREATE TABLE tenant_a.client AS SELECT 'cy' AS name, false AS paid;
-      CREATE TABLE "tenant_B".customer AS SELECT 'bob' AS name, false AS paid;
-      GRANT USAGE ON SCHEMA tenant_a, "tenant_A", "tenant_B" TO PUBLIC;
-      GRANT ALL ON ALL TABLES IN SCHEMA public, tenant_a, "tenant_B" TO PUBLIC
+      GRANT USAGE ON SCHEMA tenant_a TO PUBLIC;
+      GRANT ALL ON ALL TABLES IN SCHEMA public, tenant_a TO PUBLIC
       """;
 
-  private static final Schema PUBLIC = DSL.schema(DSL.name("public"));
   private static final Table<Record> CUSTOMER = DSL.table(DSL.name("public", "customer"));
   private static final Table<Record> UNQUALIFIED = DSL.table("customer");
   private static final Field<String> NAME = DSL.field("name", String.class);
@@ -67,7 +61,7 @@ class ApplicationJooqTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void renderMapping_appliesToEveryCallback(boolean batch) {
-    run(queueWith(new MappedSchema().withOutput("tenant_a")), definition(CUSTOMER, batch), "a");
+    run(queueWith(new MappedSchema().withOutput("tenant_a")), definition(CUSTOMER, batch));
 
     assertChargedAndPaid("ann");
   }
@@ -75,7 +69,7 @@ class ApplicationJooqTest {
   @ParameterizedTest
   @EnumSource
   void configuration_doesNotDisturbTheLibrarysStatements(JooqHabit habit) {
-    run(WorkQueue.of(habit.applyTo(db.configuration()).dsl()), definition(CUSTOMER, false), "a");
+    run(WorkQueue.of(habit.applyTo(db.configuration()).dsl()), definition(CUSTOMER, false));
 
     assertChargedAndPaid("pat");
   }
@@ -88,117 +82,10 @@ class ApplicationJooqTest {
               throw new IllegalStateException("vetoed");
             });
 
-    run(WorkQueue.of(db.configuration().derive(veto).dsl()), definition(CUSTOMER, false), "a");
+    run(WorkQueue.of(db.configuration().derive(veto).dsl()), definition(CUSTOMER, false));
 
     assertChargedAndPaid();
     assertThat(store.database.queryValue("SELECT count(*) FROM durable.handoff")).isEqualTo("0");
-  }
-
-  @ParameterizedTest
-  @CsvSource({"true, false", "true, true", "false, false", "false, true"})
-  void tenantSchema_appliesToEveryCallback(boolean qualified, boolean batch) {
-    run(
-        WorkQueue.of(db),
-        perTenant(definition(qualified ? CUSTOMER : UNQUALIFIED, batch)),
-        "a",
-        "B");
-
-    assertChargedAndPaid("ann", "bob");
-    assertThat(db.select(NAME).from(CUSTOMER).fetch(NAME)).containsExactly("pat");
-    assertThat(db.select(NAME).from(UNQUALIFIED).fetch(NAME)).containsExactly("pat");
-  }
-
-  @Test
-  void tenantSchema_keepsTheApplicationsTableMapping() {
-    MappedTable renamed = new MappedTable().withInput("customer").withOutput("client");
-
-    run(
-        queueWith(new MappedSchema().withTables(renamed)),
-        perTenant(definition(CUSTOMER, false)),
-        "a");
-
-    assertChargedAndPaid("cy");
-  }
-
-  @ParameterizedTest
-  @CsvSource({"NEVER, AS_IS", "NEVER, UPPER", "EXPLICIT_DEFAULT_UNQUOTED, AS_IS", "ALWAYS, LOWER"})
-  void nameStyle_neverSelectsAnotherTenant(RenderQuotedNames quotes, RenderNameCase nameCase) {
-    Settings settings = new Settings().withRenderQuotedNames(quotes).withRenderNameCase(nameCase);
-
-    run(
-        WorkQueue.of(db.configuration().derive(settings).dsl()),
-        perTenant(definition(CUSTOMER, false)),
-        "a",
-        "A");
-
-    assertChargedAndPaid("ann");
-  }
-
-  @Test
-  void unusableTenantSchema_neverFallsBackToTheTemplate() {
-    run(WorkQueue.of(db), perTenant(definition(UNQUALIFIED, false)), "missing", "forbidden");
-
-    assertChargedAndPaid();
-  }
-
-  @Test
-  void authorizationThatBypassesItsContext_sendsNothing() {
-    var definition =
-        WorkDefinition.of(contract)
-            .authorize(
-                (tx, work) ->
-                    tx.connectionResult(
-                        c -> mayCharge(DSL.using(c, SQLDialect.POSTGRES), CUSTOMER, work)))
-            .send(this::charge);
-
-    run(WorkQueue.of(db), perTenant(definition), "a");
-
-    assertChargedAndPaid();
-    assertThat(WorkQueue.of(db).scope("a").find(contract, "ann").orElseThrow().state())
-        .isEqualTo(WorkState.READY);
-  }
-
-  @Test
-  void templateWithOperators_sendsNothing() {
-    store.database.execute(
-        "CREATE OPERATOR public.=== (FUNCTION = texteq, LEFTARG = text, RIGHTARG = text)");
-
-    run(WorkQueue.of(db), perTenant(definition(CUSTOMER, false)), "a");
-
-    assertChargedAndPaid();
-  }
-
-  @Test
-  void deferredTrigger_runsInTheTenantSchema_andMayUseASharedTable() {
-    store.database.execute(
-        """
-        CREATE TABLE public.shared (id integer);
-        GRANT ALL ON public.shared TO PUBLIC;
-        CREATE FUNCTION public.pay() RETURNS trigger LANGUAGE plpgsql
-          AS 'BEGIN UPDATE customer SET paid = true; RETURN NULL; END';
-        CREATE CONSTRAINT TRIGGER pay AFTER INSERT ON public.shared INITIALLY DEFERRED
-          FOR EACH ROW EXECUTE FUNCTION public.pay()
-        """);
-    var definition =
-        WorkDefinition.of(contract)
-            .authorize(
-                (tx, work) ->
-                    mayCharge(tx, CUSTOMER, work)
-                        && tx.execute("INSERT INTO public.shared VALUES (1)") == 1)
-            .send(this::charge);
-
-    run(WorkQueue.of(db), perTenant(definition), "a");
-
-    assertChargedAndPaid("ann");
-  }
-
-  @Test
-  void tenantSchemaThatWouldBeIgnored_isRefused() {
-    var custom = WorkDefinition.of(contract).execute(work -> WorkExit.ambiguous("unused"));
-
-    assertRejected(Problem.INVALID_REQUEST, () -> perTenant(custom));
-    assertRejected(
-        Problem.INVALID_REQUEST, () -> perTenant(perTenant(definition(CUSTOMER, false))));
   }
 
   @ParameterizedTest
@@ -213,7 +100,7 @@ class ApplicationJooqTest {
             .authorize((tx, work) -> tx.execute(sql) == 0 && mayCharge(tx, UNQUALIFIED, work))
             .send(this::charge);
 
-    run(WorkQueue.of(db), definition, "a");
+    run(WorkQueue.of(db), definition);
 
     assertThat(charges).containsExactly(charged);
   }
@@ -236,10 +123,9 @@ class ApplicationJooqTest {
         });
     run(
         WorkQueue.builder(store.runtime(), threadLocal::transactionResult).build(),
-        perTenant(definition(CUSTOMER, false)),
-        "a");
+        definition(CUSTOMER, false));
 
-    assertChargedAndPaid("ann");
+    assertChargedAndPaid("pat");
   }
 
   @Test
@@ -263,11 +149,6 @@ class ApplicationJooqTest {
         new Settings()
             .withRenderMapping(new RenderMapping().withSchemata(mapping.withInput("public")));
     return WorkQueue.of(db.configuration().derive(settings).dsl());
-  }
-
-  private static WorkDefinition<String, String> perTenant(
-      WorkDefinition<String, String> definition) {
-    return definition.tenantSchema(PUBLIC, scope -> "tenant_" + scope);
   }
 
   private WorkDefinition<String, String> definition(Table<Record> table, boolean batch) {
@@ -297,11 +178,9 @@ class ApplicationJooqTest {
         .execute();
   }
 
-  private void run(WorkQueue queue, WorkDefinition<String, String> definition, String... scopes) {
-    for (String scope : scopes) {
-      for (String customer : List.of("ann", "bob", "cy", "pat")) {
-        queue.scope(scope).enqueueAndCommit(contract.request(customer, "10 EUR"));
-      }
+  private void run(WorkQueue queue, WorkDefinition<String, String> definition) {
+    for (String customer : List.of("ann", "pat")) {
+      queue.enqueueAndCommit(contract.request(customer, "10 EUR"));
     }
     Worker.builder(queue)
         .dispatcher(store.dispatcher())
@@ -312,8 +191,7 @@ class ApplicationJooqTest {
   private void assertChargedAndPaid(String... customers) {
     String paid =
         """
-        SELECT name FROM (TABLE public.customer UNION TABLE tenant_a.customer
-          UNION TABLE tenant_a.client UNION TABLE "tenant_B".customer) AS everyone WHERE paid
+        SELECT name FROM (TABLE public.customer UNION TABLE tenant_a.customer) AS everyone WHERE paid
         """;
     assertThat(charges).containsExactlyInAnyOrder(customers);
     assertThat(db.fetch(paid).getValues(0, String.class)).containsExactlyInAnyOrder(customers);

@@ -23,7 +23,8 @@ class ExcerptsTest {
         "consumer-it/src/main/java/dev/handofffence/shop/SendPayout.java",
         "consumer-it/src/main/resources/db/migration/V2__payouts.sql",
         "consumer-it/src/test/java/dev/handofffence/shop/JdbcSendPayout.java",
-        "examples/comparison/src/test/java/dev/handofffence/comparison/MovingJobsTest.java"
+        "examples/comparison/src/test/java/dev/handofffence/comparison/MovingJobsTest.java",
+        "modules/fence-spring-boot-starter/src/test/java/dev/handofffence/spring/TenantSchemasTest.java"
       })
   void excerpts_matchTheSource(String file) throws IOException {
     Path source = Page.REPOSITORY.resolve(file);
