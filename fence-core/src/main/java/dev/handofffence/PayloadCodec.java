@@ -28,7 +28,7 @@ public interface PayloadCodec<T> {
    *
    * @param bytes the output of {@link #encode}, possibly from an earlier application version
    * @return the payload or result
-   * @throws Exception if decoding fails; the job is released to other workers, and is suspended
+   * @throws Exception if decoding fails; the job is released to other workers, and needs attention
    *     after ten consecutive failures (DUR109)
    */
   T decode(byte[] bytes) throws Exception;

@@ -21,8 +21,6 @@ public enum SuspendReason {
    */
   NOT_FOUND(Problem.AMBIGUOUS_OUTCOME),
 
-  /** Workers repeatedly failed to decode the payload. */
-  CONTRACT_UNAVAILABLE(Problem.CONTRACT_UNAVAILABLE),
   /** The job's scope is disabled. */
   SCOPE_DISABLED(Problem.SCOPE_DISABLED);
 
@@ -46,7 +44,6 @@ public enum SuspendReason {
       case AWAITING_OUTCOME -> "The pending outcome did not arrive in time";
       case AWAITING_SENDER -> "Not found at the provider, but a worker may still send";
       case NOT_FOUND -> "Not found at the provider, which may still process the request";
-      case CONTRACT_UNAVAILABLE -> "The payload could not be decoded";
       case SCOPE_DISABLED -> "The scope was disabled";
     };
   }

@@ -194,7 +194,7 @@ class EncryptionTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"no keys", "no old key", "another digest key"})
-  void missingKey_suspendsTheJob_andLosesNothing(String fault) {
+  void missingKey_needsAttention_andLosesNothing(String fault) {
     WorkQueue faulty =
         switch (fault) {
           case "no keys" -> store.queue();
@@ -208,13 +208,13 @@ class EncryptionTest {
 
     WorkOperator operator = store.operator().encryption(keys.withoutOldKey());
     WorkView job = operator.list(WorkFilter.byId(id), 1).get(0);
-    assertThat(store.state(id)).isEqualTo("suspended/contract_unavailable");
+    assertThat(job.needsAttention()).isTrue();
     assertThat(job.attemptCode()).contains("encryption_key_missing");
     assertThat(job.attempt()).isZero();
     assertThat(operator.errors(job).get(0).message()).containsPattern("DUR43[56]");
     assertThat(received).isEmpty();
 
-    store.operator().retry(WorkFilter.byId(id), AuditInfo.reason("key restored"));
+    store.makeDue(id);
     run(queue(keys.original()));
     assertThat(received).containsExactly(job.providerKey() + " card 4242");
   }

@@ -66,7 +66,7 @@ class CancelTest {
     "LEASED_AMBIGUOUS, IDEMPOTENT, leased, cancel:leased",
     "SUSPENDED_AMBIGUOUS, RECONCILE_BEFORE_RETRY, suspended/reconciliation_required, cancel:reconciliation_required",
     "SUSPENDED_AMBIGUOUS, MANUAL_RESOLUTION, suspended/manual_resolution, cancel:manual_resolution",
-    "SUSPENDED_FOR_CONTRACT, PROVIDER_KEYED, canceled, cancel:canceled canceled:cancel",
+    "UNDECODABLE, PROVIDER_KEYED, canceled, cancel:canceled canceled:cancel",
   })
   void cancel_isImmediateUnlessAnEffectIsPossible(
       Stage stage, ProviderSafety safety, String state, String history) {

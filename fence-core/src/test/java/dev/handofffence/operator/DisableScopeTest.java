@@ -45,7 +45,7 @@ class DisableScopeTest {
     "READY, 1, canceled, null",
     "READY_AMBIGUOUS, 1, suspended/scope_disabled, unresolved",
     "LEASED, 1, suspended/scope_disabled, unresolved",
-    "SUSPENDED_FOR_CONTRACT, 1, canceled, no_effect",
+    "UNDECODABLE, 1, canceled, no_effect",
     "SUCCEEDED, 0, succeeded, applied",
     "FAILED, 0, failed, no_effect",
     "CANCELED, 0, canceled, null",

@@ -42,7 +42,7 @@ class HistoryTest {
     "LEASED,                 enqueued claimed",
     "READY_AMBIGUOUS,        enqueued claimed unresolved:lost",
     "LEASED_AMBIGUOUS,       enqueued claimed unresolved:lost claimed",
-    "SUSPENDED_FOR_CONTRACT, enqueued claimed no_effect:payload_format_unknown suspended:payload_format_unknown",
+    "UNDECODABLE, enqueued claimed no_effect:payload_format_unknown",
     "SUCCEEDED,              enqueued claimed succeeded",
     "FAILED,                 enqueued claimed no_effect:refused failed:refused",
     "CANCELED,               enqueued cancel:canceled canceled:cancel"

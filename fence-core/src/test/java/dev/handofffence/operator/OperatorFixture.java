@@ -39,8 +39,8 @@ public class OperatorFixture implements AutoCloseable {
     LEASED_AMBIGUOUS,
     /** Suspended after an ambiguous attempt. The contract must not allow an automatic retry. */
     SUSPENDED_AMBIGUOUS,
-    /** Suspended because the worker cannot decode the payload. The provider was never called. */
-    SUSPENDED_FOR_CONTRACT,
+    /** Retrying because the worker cannot decode the payload. The provider was never called. */
+    UNDECODABLE,
     SUCCEEDED,
     FAILED,
     CANCELED
@@ -110,8 +110,8 @@ public class OperatorFixture implements AutoCloseable {
         attempt(scope, work, String.class, WorkExit.ambiguous("lost"));
         store.lease(work, UUID.randomUUID());
       }
-      case SUSPENDED_FOR_CONTRACT -> {
-        // A job is suspended after ten payload decoding failures. Record nine, and cause the tenth
+      case UNDECODABLE -> {
+        // A job needs attention after ten decoding failures. Record nine, and cause the tenth
         // by running an attempt with the wrong payload type.
         store.change("dispatch", work, "decode_failure_count = 9");
         attempt(scope, work, byte[].class, WorkExit.succeeded("unreachable"));

@@ -57,14 +57,15 @@ class OperatorQueriesTest {
     UUID leased = fixture.jobAt(Stage.LEASED, scope, ProviderSafety.PROVIDER_KEYED);
     UUID manual = fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
     UUID undecodable =
-        fixture.jobAt(Stage.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
+        fixture.jobAt(Stage.UNDECODABLE, scope, ProviderSafety.IDEMPOTENT);
     UUID done = fixture.jobAt(Stage.SUCCEEDED, scope, ProviderSafety.IDEMPOTENT);
     WorkFilter all = scopeFilter();
 
     assertThat(ids(all)).containsExactlyInAnyOrder(ready, leased, manual, undecodable, done);
-    assertThat(ids(all.state(WorkState.READY))).containsExactly(ready);
+    assertThat(ids(all.state(WorkState.READY))).containsExactlyInAnyOrder(ready, undecodable);
     assertThat(ids(all.state(WorkState.LEASED))).containsExactly(leased);
-    assertThat(ids(all.state(WorkState.SUSPENDED))).containsExactlyInAnyOrder(manual, undecodable);
+    assertThat(ids(all.state(WorkState.SUSPENDED))).containsExactly(manual);
+    assertThat(ids(all.needingAttention())).containsExactlyInAnyOrder(manual, undecodable);
     assertThat(ids(all.code("manual_resolution"))).containsExactly(manual);
     assertThat(ids(all.state(WorkState.SUCCEEDED))).containsExactly(done);
     assertThat(ids(all.state(WorkState.FAILED))).isEmpty();

@@ -39,7 +39,7 @@ class WakeByCommandTest {
 
   @Test
   void retry_notifies() throws SQLException {
-    UUID work = fixture.jobAt(Stage.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
+    UUID work = fixture.jobAt(Stage.UNDECODABLE, scope, ProviderSafety.IDEMPOTENT);
     insertIdleWorker();
 
     assertChangedOne(fixture.retry(scope, work));
@@ -49,7 +49,7 @@ class WakeByCommandTest {
 
   @Test
   void retryOfAnUndecodableJob_notifies() throws SQLException {
-    UUID work = fixture.jobAt(Stage.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
+    UUID work = fixture.jobAt(Stage.UNDECODABLE, scope, ProviderSafety.IDEMPOTENT);
     insertIdleWorker();
 
     assertChangedOne(fixture.retry(scope, work));
@@ -82,7 +82,7 @@ class WakeByCommandTest {
 
   @Test
   void commandWithoutAnIdleWorker_doesNotNotify() throws SQLException {
-    UUID work = fixture.jobAt(Stage.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.IDEMPOTENT);
+    UUID work = fixture.jobAt(Stage.UNDECODABLE, scope, ProviderSafety.IDEMPOTENT);
 
     assertChangedOne(fixture.retry(scope, work));
 

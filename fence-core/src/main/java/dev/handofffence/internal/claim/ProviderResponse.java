@@ -24,6 +24,8 @@ public record ProviderResponse(Claim claim, Kind kind, @Nullable Duration retryA
     THROTTLED,
     /** The attempt failed before its send, which matters only if it was a probe. */
     FAILED_BEFORE_SEND,
+    /** The worker could not run the job. Like {@link #NOT_SENT}, but the rate token is returned. */
+    NOT_STARTED,
     /** The attempt neither sent nor failed. If it was a probe, the next one can start at once. */
     NOT_SENT
   }

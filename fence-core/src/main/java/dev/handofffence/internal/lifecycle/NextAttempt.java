@@ -35,7 +35,9 @@ record NextAttempt(
   /** Once a job has lost this many leases, each further lost lease counts as an attempt. */
   static final int MAX_UNCOUNTED_LOST_LEASES = 100;
 
-  private static final Duration MAX_DECODE_BACKOFF = Duration.ofMinutes(1);
+  /** These retries last until a release can run the job, and each of them stores a permit. */
+  private static final Duration MAX_DECODE_BACKOFF = Duration.ofMinutes(10);
+
   private static final Duration POSTPONEMENT = Duration.ofSeconds(5);
 
   /** The latest time that can be written in ISO 8601 format with a four-digit year. */

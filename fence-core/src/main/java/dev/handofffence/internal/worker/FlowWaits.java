@@ -102,7 +102,7 @@ final class FlowWaits {
         restrict(contractKey, now);
       }
       case FAILED, THROTTLED -> restrict(contractKey, now);
-      case ANSWERED, FAILED_BEFORE_SEND, NOT_SENT -> {}
+      case ANSWERED, FAILED_BEFORE_SEND, NOT_STARTED, NOT_SENT -> {}
     }
   }
 

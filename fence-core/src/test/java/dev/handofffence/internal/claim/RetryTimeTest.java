@@ -166,7 +166,7 @@ class RetryTimeTest {
 
   /** The job is retried because another worker may be able to decode its payload. */
   @ParameterizedTest
-  @CsvSource({"0, 1", "1, 2", "2, 4", "5, 32", "6, 60", "8, 60"})
+  @CsvSource({"0, 1", "1, 2", "2, 4", "5, 32", "9, 512", "10, 600", "32767, 600"})
   void undecodableJob_isRetriedWithBackoff(int earlierFailures, int seconds) throws SQLException {
     UUID work = insertJob(ONE_MINUTE_BACKOFF);
     store.change("dispatch", work, "decode_failure_count = " + earlierFailures);
@@ -178,17 +178,13 @@ class RetryTimeTest {
   }
 
   @Test
-  void tenConsecutiveDecodeFailures_suspendJob() throws SQLException {
+  void decodeFailureCount_doesNotOverflow() throws SQLException {
     UUID work = insertJob(ONE_MINUTE_BACKOFF);
+    store.change("dispatch", work, "decode_failure_count = 32767");
 
-    for (int i = 1; i < 10; i++) {
-      assertThat(worker.finish(worker.claim(work), Exit.UNAVAILABLE)).isEqualTo(NextState.READY);
-      store.makeDue(work);
-    }
+    worker.finish(worker.claim(work), Exit.UNAVAILABLE);
 
-    assertThat(worker.finish(worker.claim(work), Exit.UNAVAILABLE)).isEqualTo(NextState.SUSPENDED);
-    assertThat(store.state(work)).isEqualTo("suspended/contract_unavailable");
-    assertThat(store.history(work)).endsWith("no_effect:code suspended:code");
+    assertThat(store.dispatch(work, "decode_failure_count")).isEqualTo("32767");
   }
 
   @ParameterizedTest

@@ -90,7 +90,7 @@ class ReconciliationsTest {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"READY", "LEASED", "SUSPENDED_FOR_CONTRACT"})
+  @EnumSource(names = {"READY", "LEASED", "UNDECODABLE"})
   void unambiguousJob_isNotReconciled(Stage stage) throws SQLException {
     makeDue(fixture.jobAt(stage, scope, ProviderSafety.RECONCILE_BEFORE_RETRY));
 

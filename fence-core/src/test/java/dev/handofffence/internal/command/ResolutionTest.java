@@ -215,7 +215,7 @@ class ResolutionTest {
 
   @Test
   void unambiguousJob_refusesEvidence() {
-    UUID work = fixture.jobAt(Stage.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = fixture.jobAt(Stage.UNDECODABLE, scope, ProviderSafety.PROVIDER_KEYED);
 
     assertRefused("resolve", work, Evidence.applied(null), Problem.NOT_AMBIGUOUS);
     assertRefused("reconcile", work, Evidence.notApplied(), Problem.NOT_AMBIGUOUS);
@@ -241,7 +241,7 @@ class ResolutionTest {
   @Test
   void undecodableJob_canBeRetried() {
     UUID work =
-        fixture.jobAt(Stage.SUSPENDED_FOR_CONTRACT, scope, ProviderSafety.MANUAL_RESOLUTION);
+        fixture.jobAt(Stage.UNDECODABLE, scope, ProviderSafety.MANUAL_RESOLUTION);
 
     assertChangedOne(fixture.retry(scope, work));
 

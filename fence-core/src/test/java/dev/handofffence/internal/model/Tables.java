@@ -31,7 +31,6 @@ final class Tables {
     AMBIGUOUS_OUTCOME,
     RECONCILIATION_REQUIRED,
     MANUAL_RESOLUTION,
-    CONTRACT_UNAVAILABLE,
     AWAITING_OUTCOME,
     SCOPE_DISABLED
   }
@@ -257,10 +256,7 @@ final class Tables {
     scopeDisabled = bits.flag(scopeDisabled);
     work = bits.constant(work, WORK_STATES, 3);
     dispatch = bits.constant(dispatch, DISPATCH_STATES, 2);
-    boolean isUnavailable = bits.flag(reason == Reason.CONTRACT_UNAVAILABLE);
-    Reason other =
-        bits.flag(reason == Reason.AWAITING_OUTCOME) ? Reason.AWAITING_OUTCOME : Reason.NONE;
-    reason = isUnavailable ? Reason.CONTRACT_UNAVAILABLE : other;
+    reason = bits.flag(reason == Reason.AWAITING_OUTCOME) ? Reason.AWAITING_OUTCOME : Reason.NONE;
     generation = bits.number(generation, 3);
     attempt = bits.number(attempt, 3);
     lastAttempt = bits.number(lastAttempt, 3);

@@ -22,9 +22,6 @@ import java.util.Set;
  */
 final class Transitions {
 
-  /** Consecutive decode failures after which a job is suspended. */
-  static final int MAX_DECODE_FAILURES = 10;
-
   /** The maximum number of lost leases that do not count as attempts. */
   static final int MAX_LOST_LEASES = 100;
 
@@ -526,7 +523,7 @@ final class Transitions {
     tables.windowPassed &= isAmbiguous(tables) || isApplied(tables);
     if (tables.dispatch == READY || tables.dispatch == SUSPENDED) {
       boolean wasWaitingForEvidence =
-          tables.dispatch == SUSPENDED && tables.reason != Reason.CONTRACT_UNAVAILABLE;
+          tables.dispatch == SUSPENDED;
       decide(tables, cause, !wasWaitingForEvidence || tables.attempt < contract.attempts());
     }
   }
@@ -537,9 +534,6 @@ final class Transitions {
     boolean maySend =
         !missesWindow(tables)
             && (!isAmbiguous || contract.isRepeatable() || !has(Rule.AMBIGUOUS_IS_SUSPENDED));
-    boolean isUndecodable =
-        tables.decodeFailures >= MAX_DECODE_FAILURES
-            || (tables.reason == Reason.CONTRACT_UNAVAILABLE && cause == Cause.REPORT);
     if (isApplied(tables)) {
       finish(tables, Work.SUCCEEDED);
     } else if (hasSuccess(tables)) {
@@ -552,8 +546,6 @@ final class Transitions {
       writeDispatch(tables, SUSPENDED, Reason.SCOPE_DISABLED);
     } else if (tables.scopeDisabled) {
       finish(tables, Work.CANCELED);
-    } else if (isUndecodable) {
-      writeDispatch(tables, SUSPENDED, Reason.CONTRACT_UNAVAILABLE);
     } else if (isAmbiguous && staysSuspended(tables, cause)) {
       stop(tables, cause, Work.FAILED);
     } else if (tables.ruledOutByOperator
@@ -568,7 +560,6 @@ final class Transitions {
 
   private static boolean staysSuspended(Tables tables, Cause cause) {
     return tables.dispatch == SUSPENDED
-        && tables.reason != Reason.CONTRACT_UNAVAILABLE
         && cause != Cause.RETRY;
   }
 

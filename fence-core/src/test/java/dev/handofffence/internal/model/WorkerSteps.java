@@ -315,10 +315,7 @@ final class WorkerSteps extends Steps {
         Transaction.RELEASE_CLAIM,
         Exit.UNAVAILABLE.text,
         isAllowed && setup.has(Feature.COMMANDS),
-        (next, self) -> {
-          next.tables.decodeFailures = Transitions.MAX_DECODE_FAILURES - 1;
-          endClaim(next, self, Exit.UNAVAILABLE);
-        },
+        (next, self) -> endClaim(next, self, Exit.UNAVAILABLE),
         after,
         after);
   }

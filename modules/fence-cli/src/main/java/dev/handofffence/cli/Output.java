@@ -160,8 +160,6 @@ final class Output {
           "wait for worker "
               + work.awaitedWorker().orElse("")
               + ", or stop it if it is stuck; if it no longer exists, see fence workers disconnect";
-      case CONTRACT_UNAVAILABLE ->
-          "deploy a version that can decode the payload, then run: " + retry(work);
     };
   }
 

@@ -199,7 +199,6 @@ final class Labels {
           "Ask the provider whether it can still process the request, then record the outcome.";
       case AWAITING_SENDER ->
           "Wait for the worker, or stop it if it is stuck. If it no longer exists, run fence workers disconnect.";
-      case CONTRACT_UNAVAILABLE -> "Deploy a compatible version, then retry.";
       case SCOPE_DISABLED -> isAmbiguous ? "Record the outcome." : "Cancel the job.";
     };
   }

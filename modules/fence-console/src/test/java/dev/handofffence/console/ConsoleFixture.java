@@ -367,7 +367,7 @@ final class ConsoleFixture implements AutoCloseable {
             .formatted(count));
   }
 
-  /** Inserts jobs that are suspended with the code {@code contract_unavailable}. */
+  /** Inserts jobs that are suspended with the code {@code manual_resolution}. */
   void insertSuspendedJobs(int count) {
     WorkQueue.of(DSL.using(server.superuser(database), SQLDialect.POSTGRES))
         .enqueueAndCommit(CHARGE.request("sample", "a note"));
@@ -381,7 +381,7 @@ final class ConsoleFixture implements AutoCloseable {
                 FROM durable.work, generate_series(1, %d) AS n
             RETURNING work_id)
         INSERT INTO durable.dispatch (due_at, scope_key, contract_key, state, reason, work_id)
-            SELECT s.due_at, s.scope_key, s.contract_key, 'suspended', 'contract_unavailable', w.work_id
+            SELECT s.due_at, s.scope_key, s.contract_key, 'suspended', 'manual_resolution', w.work_id
             FROM sample s, inserted_work w
         """
             .formatted(count));

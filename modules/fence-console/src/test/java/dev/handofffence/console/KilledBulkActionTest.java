@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class KilledBulkActionTest {
 
   private static final int JOBS = 10_000;
-  private static final String SEARCH = "/work?state=needs_attention&code=contract_unavailable";
+  private static final String SEARCH = "/work?state=needs_attention&code=manual_resolution";
 
   private final ConsoleFixture fixture = new ConsoleFixture();
 
@@ -80,7 +80,7 @@ class KilledBulkActionTest {
     actionForm.put("action", "retry");
     HttpResponse<String> preview = fixture.post(console.port(), "anna", "/work", actionForm);
     assertThat(preview.body()).contains("10,000 jobs would change");
-    return ConsoleFixture.confirmation(preview, "fixed the payload decoder");
+    return ConsoleFixture.confirmation(preview, "the provider has none of these");
   }
 
   /**
