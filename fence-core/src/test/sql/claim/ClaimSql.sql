@@ -99,8 +99,8 @@ with
           where (
             r.state = cast('ready' as durable.dispatch_state)
             and not (r.blocked)
-            and r.moved = (
-              select false
+            and (
+              select durable.store.epoch_no
               from durable.store
               where (
                 durable.store.store_id = cast(:store_id as uuid)
@@ -110,7 +110,7 @@ with
                 and durable.store.min_reader_version <= durable.store.min_writer_version
                 and durable.store.min_writer_version <= durable.store.schema_version
               )
-            )
+            ) is not null
             and r.failover_no = (
               select durable.server.failover_no
               from durable.server

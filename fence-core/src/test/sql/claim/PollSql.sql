@@ -14,8 +14,8 @@ select
       where (
         p.state = cast('ready' as durable.dispatch_state)
         and not (p.blocked)
-        and p.moved = (
-          select false
+        and (
+          select durable.store.epoch_no
           from durable.store
           where (
             durable.store.store_id = cast(:store_id as uuid)
@@ -25,7 +25,7 @@ select
             and durable.store.min_reader_version <= durable.store.min_writer_version
             and durable.store.min_writer_version <= durable.store.schema_version
           )
-        )
+        ) is not null
         and p.failover_no = (
           select durable.server.failover_no
           from durable.server
@@ -62,8 +62,8 @@ select
   from durable.dispatch_queue as p
   where (
     p.state = cast('leased' as durable.dispatch_state)
-    and p.moved = (
-      select false
+    and (
+      select durable.store.epoch_no
       from durable.store
       where (
         durable.store.store_id = cast(:store_id as uuid)
@@ -73,7 +73,7 @@ select
         and durable.store.min_reader_version <= durable.store.min_writer_version
         and durable.store.min_writer_version <= durable.store.schema_version
       )
-    )
+    ) is not null
     and (((
       p.lease_expires_at <= pg_catalog.now()
       or p.failover_no < (
@@ -92,8 +92,8 @@ union all (
   from durable.dispatch_queue as p
   where (
     p.state = cast('ready' as durable.dispatch_state)
-    and p.moved = (
-      select false
+    and (
+      select durable.store.epoch_no
       from durable.store
       where (
         durable.store.store_id = cast(:store_id as uuid)
@@ -103,7 +103,7 @@ union all (
         and durable.store.min_reader_version <= durable.store.min_writer_version
         and durable.store.min_writer_version <= durable.store.schema_version
       )
-    )
+    ) is not null
     and p.expires_at <= pg_catalog.now()
   )
   order by p.expires_at
@@ -149,8 +149,8 @@ with recursive
         where (
           p.state = cast('ready' as durable.dispatch_state)
           and not (p.blocked)
-          and p.moved = (
-            select false
+          and (
+            select durable.store.epoch_no
             from durable.store
             where (
               durable.store.store_id = cast(:store_id as uuid)
@@ -160,7 +160,7 @@ with recursive
               and durable.store.min_reader_version <= durable.store.min_writer_version
               and durable.store.min_writer_version <= durable.store.schema_version
             )
-          )
+          ) is not null
           and p.failover_no = (
             select durable.server.failover_no
             from durable.server
@@ -195,8 +195,8 @@ select
         where (
           p.state = cast('ready' as durable.dispatch_state)
           and not (p.blocked)
-          and p.moved = (
-            select false
+          and (
+            select durable.store.epoch_no
             from durable.store
             where (
               durable.store.store_id = cast(:store_id as uuid)
@@ -206,7 +206,7 @@ select
               and durable.store.min_reader_version <= durable.store.min_writer_version
               and durable.store.min_writer_version <= durable.store.schema_version
             )
-          )
+          ) is not null
           and p.failover_no = (
             select durable.server.failover_no
             from durable.server

@@ -24,8 +24,8 @@ from
       r.scope_key = claim.scope_key
       and r.work_id = claim.work_id
       and r.lease_generation = claim.generation
-      and r.moved = (
-        select false
+      and (
+        select durable.store.epoch_no
         from durable.store
         where (
           durable.store.store_id = cast(:store_id as uuid)
@@ -35,7 +35,7 @@ from
           and durable.store.min_reader_version <= durable.store.min_writer_version
           and durable.store.min_writer_version <= durable.store.schema_version
         )
-      )
+      ) is not null
       and (((
         r.state = cast('leased' as durable.dispatch_state)
         and r.lease_owner = cast(:owner as uuid)
@@ -74,8 +74,8 @@ from
           r.scope_key = claim.scope_key
           and r.work_id = claim.work_id
           and r.lease_generation = claim.generation
-          and r.moved = (
-            select false
+          and (
+            select durable.store.epoch_no
             from durable.store
             where (
               durable.store.store_id = cast(:store_id as uuid)
@@ -85,7 +85,7 @@ from
               and durable.store.min_reader_version <= durable.store.min_writer_version
               and durable.store.min_writer_version <= durable.store.schema_version
             )
-          )
+          ) is not null
           and (((
             r.state = cast('leased' as durable.dispatch_state)
             and r.lease_owner = cast(:owner as uuid)

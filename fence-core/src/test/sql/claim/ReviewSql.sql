@@ -1,8 +1,8 @@
 -- ReviewSql.CLEARED
 select durable.cleared_work.scope_key, durable.cleared_work.work_id
 from durable.cleared_work
-where durable.cleared_work.moved = (
-  select false
+where (
+  select durable.store.epoch_no
   from durable.store
   where (
     durable.store.store_id = cast(:store_id as uuid)
@@ -12,7 +12,7 @@ where durable.cleared_work.moved = (
     and durable.store.min_reader_version <= durable.store.min_writer_version
     and durable.store.min_writer_version <= durable.store.schema_version
   )
-)
+) is not null
 fetch next 1000 rows only;
 
 -- ReviewSql.READY
@@ -42,8 +42,8 @@ with recursive
         where (
           p.state = cast('ready' as durable.dispatch_state)
           and not (p.blocked)
-          and p.moved = (
-            select false
+          and (
+            select durable.store.epoch_no
             from durable.store
             where (
               durable.store.store_id = cast(:store_id as uuid)
@@ -53,7 +53,7 @@ with recursive
               and durable.store.min_reader_version <= durable.store.min_writer_version
               and durable.store.min_writer_version <= durable.store.schema_version
             )
-          )
+          ) is not null
           and p.failover_no < (
             select durable.server.failover_no
             from durable.server
@@ -85,8 +85,8 @@ from
         and p.contract_key = visited.contract_key
         and p.scope_key = visited.scope_key
         and not (visited.deferred_until = 'infinity'::timestamptz)
-        and p.moved = (
-          select false
+        and (
+          select durable.store.epoch_no
           from durable.store
           where (
             durable.store.store_id = cast(:store_id as uuid)
@@ -96,7 +96,7 @@ from
             and durable.store.min_reader_version <= durable.store.min_writer_version
             and durable.store.min_writer_version <= durable.store.schema_version
           )
-        )
+        ) is not null
         and p.failover_no = visited.failover_no
       )
       order by p.rank, p.due_at
@@ -116,8 +116,8 @@ from
         and not (p.blocked)
         and p.deferred_until > '-infinity'::timestamptz
         and visited.deferred_until = 'infinity'::timestamptz
-        and p.moved = (
-          select false
+        and (
+          select durable.store.epoch_no
           from durable.store
           where (
             durable.store.store_id = cast(:store_id as uuid)
@@ -127,7 +127,7 @@ from
             and durable.store.min_reader_version <= durable.store.min_writer_version
             and durable.store.min_writer_version <= durable.store.schema_version
           )
-        )
+        ) is not null
         and p.failover_no = visited.failover_no
       )
       order by p.deferred_until
@@ -152,8 +152,8 @@ select
       where (
         p.state = cast('ready' as durable.dispatch_state)
         and not (p.blocked)
-        and p.moved = (
-          select false
+        and (
+          select durable.store.epoch_no
           from durable.store
           where (
             durable.store.store_id = cast(:store_id as uuid)
@@ -163,7 +163,7 @@ select
             and durable.store.min_reader_version <= durable.store.min_writer_version
             and durable.store.min_writer_version <= durable.store.schema_version
           )
-        )
+        ) is not null
         and p.failover_no < (
           select durable.server.failover_no
           from durable.server
@@ -181,8 +181,8 @@ select
           p.state = cast('suspended' as durable.dispatch_state)
           or p.blocked
         )
-        and p.moved = (
-          select false
+        and (
+          select durable.store.epoch_no
           from durable.store
           where (
             durable.store.store_id = cast(:store_id as uuid)
@@ -192,7 +192,7 @@ select
             and durable.store.min_reader_version <= durable.store.min_writer_version
             and durable.store.min_writer_version <= durable.store.schema_version
           )
-        )
+        ) is not null
         and p.failover_no < (
           select durable.server.failover_no
           from durable.server
@@ -205,8 +205,8 @@ select
     or (
       select 1 as one
       from durable.cleared_work
-      where durable.cleared_work.moved = (
-        select false
+      where (
+        select durable.store.epoch_no
         from durable.store
         where (
           durable.store.store_id = cast(:store_id as uuid)
@@ -216,7 +216,7 @@ select
           and durable.store.min_reader_version <= durable.store.min_writer_version
           and durable.store.min_writer_version <= durable.store.schema_version
         )
-      )
+      ) is not null
       fetch next 1 rows only
     ) is not null
   ) as has_jobs
@@ -252,8 +252,8 @@ with recursive
             p.state = cast('suspended' as durable.dispatch_state)
             or p.blocked
           )
-          and p.moved = (
-            select false
+          and (
+            select durable.store.epoch_no
             from durable.store
             where (
               durable.store.store_id = cast(:store_id as uuid)
@@ -263,7 +263,7 @@ with recursive
               and durable.store.min_reader_version <= durable.store.min_writer_version
               and durable.store.min_writer_version <= durable.store.schema_version
             )
-          )
+          ) is not null
           and p.failover_no < (
             select durable.server.failover_no
             from durable.server
@@ -294,8 +294,8 @@ from
       )
       and p.contract_key = visited.contract_key
       and p.scope_key = visited.scope_key
-      and p.moved = (
-        select false
+      and (
+        select durable.store.epoch_no
         from durable.store
         where (
           durable.store.store_id = cast(:store_id as uuid)
@@ -305,7 +305,7 @@ from
           and durable.store.min_reader_version <= durable.store.min_writer_version
           and durable.store.min_writer_version <= durable.store.schema_version
         )
-      )
+      ) is not null
       and p.failover_no = visited.failover_no
     )
     fetch next (

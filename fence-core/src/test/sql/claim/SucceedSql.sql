@@ -50,8 +50,8 @@ with
             r.scope_key = success.scope_key
             and r.work_id = success.work_id
             and r.lease_generation = success.generation
-            and r.moved = (
-              select false
+            and (
+              select durable.store.epoch_no
               from durable.store
               where (
                 durable.store.store_id = cast(:store_id as uuid)
@@ -61,7 +61,7 @@ with
                 and durable.store.min_reader_version <= durable.store.min_writer_version
                 and durable.store.min_writer_version <= durable.store.schema_version
               )
-            )
+            ) is not null
             and (((
               r.state = cast('leased' as durable.dispatch_state)
               and r.lease_owner = cast(:owner as uuid)

@@ -98,7 +98,7 @@ select (case
 end || pg_catalog.set_config('client_min_messages', 'warning', true));
 
 -- CommandSql.SCOPE_STATE
-select durable.scope.disabled_at, durable.scope.moved_at
+select durable.scope.disabled_at
 from durable.scope
 where (
   durable.scope.scope_key = :scope_key

@@ -71,7 +71,7 @@ with
           select ctid as location
           from durable.completion_event
           where (
-            not (durable.completion_event.moved)
+            durable.completion_event.revision >= 0
             and durable.completion_event.contract_key = quota.contract_key
             and durable.completion_event.scope_key = quota.scope_key
             and (durable.completion_event.due_at >= case when quota.includes_old then '-infinity' else pg_catalog.now() - interval '10 seconds' end)
@@ -261,7 +261,6 @@ where (
     for no key update skip locked
   )
   and durable.completion_event.revision <= :revision
-  and ((not (durable.completion_event.moved)) is true)
   and (exists (select 1 as one
   from durable.store
   where (
@@ -319,7 +318,7 @@ with recursive
         select durable.due_completion_event.scope_key, durable.due_completion_event.due_at
         from durable.due_completion_event
         where (
-          not (durable.due_completion_event.moved)
+          durable.due_completion_event.revision >= 0
           and durable.due_completion_event.contract_key = backlog.event_contract
           and durable.due_completion_event.scope_key > backlog.event_scope
         )
@@ -398,7 +397,6 @@ select pg_catalog.set_config(
         durable.completion_event.scope_key = :scope_key
         and durable.completion_event.work_id = job.work_id
         and durable.completion_event.revision <= event_revision
-        and ((not (durable.completion_event.moved)) is true)
       )
       for update
     ) as locked

@@ -7,11 +7,6 @@ select
     where durable.scope.scope_key = :scope_key
   ) as is_disabled,
   (
-    select (durable.scope.moved_at is not null)
-    from durable.scope
-    where durable.scope.scope_key = :scope_key
-  ) as is_moved,
-  (
     select (durable.scope.scope_id <> :scope_id)
     from durable.scope
     where durable.scope.scope_key = :scope_key

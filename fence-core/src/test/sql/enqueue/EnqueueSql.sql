@@ -65,7 +65,6 @@ with
         durable.scope.scope_key = :scope_key
         and durable.scope.scope_id = :scope_id
         and durable.scope.disabled_at is null
-        and durable.scope.moved_at is null
       )))
       and (exists (select 1 as one
       from durable.contract
@@ -288,7 +287,6 @@ with
         durable.scope.scope_key = :scope_key
         and durable.scope.scope_id = :scope_id
         and durable.scope.disabled_at is null
-        and durable.scope.moved_at is null
       )))
       and (exists (select 1 as one
       from durable.contract

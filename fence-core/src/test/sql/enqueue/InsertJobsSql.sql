@@ -105,7 +105,6 @@ with
         durable.scope.scope_key = :scope_key
         and durable.scope.scope_id = :scope_id
         and durable.scope.disabled_at is null
-        and durable.scope.moved_at is null
       )))
       and (request.contract_key = any (array (select durable.contract.contract_key
       from durable.contract

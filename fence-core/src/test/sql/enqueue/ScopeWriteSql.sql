@@ -33,7 +33,6 @@ select
   end;
 
 -- ScopeWriteSql.BEGIN[3]: StoreSql.READ
--- ScopeWriteSql.BEGIN[4]: MovedScopeSql.READ
 
 -- ScopeWriteSql.BEGIN_SAVEPOINT[0]
 SAVEPOINT durable_write;
@@ -107,7 +106,6 @@ select
 
 -- ScopeWriteSql.BEGIN_SAVEPOINT[3]: ScopeWriteSql.BEGIN[2]
 -- ScopeWriteSql.BEGIN_SAVEPOINT[4]: StoreSql.READ
--- ScopeWriteSql.BEGIN_SAVEPOINT[5]: MovedScopeSql.READ
 
 -- ScopeWriteSql.BLOCKED_HANDOFFS
 select l.pid from pg_catalog.pg_locks l
@@ -179,7 +177,6 @@ RELEASE SAVEPOINT durable_write;
 
 -- ScopeWriteSql.LOCK[0]: ScopeWriteSql.BEGIN[2]
 -- ScopeWriteSql.LOCK[1]: StoreSql.READ
--- ScopeWriteSql.LOCK[2]: MovedScopeSql.READ
 
 -- ScopeWriteSql.SAVEPOINT.release: ScopeWriteSql.END_SAVEPOINT[2]
 -- ScopeWriteSql.SAVEPOINT.rollback

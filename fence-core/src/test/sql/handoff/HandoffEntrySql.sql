@@ -91,7 +91,6 @@ select pg_catalog.set_config('durable.handoff', :mark, true) as mark;
 -- HandoffEntrySql.LOCK_ROWS
 select
   case
-    when s.moved_at is not null then 'SCOPE_MOVED'
     when s.disabled_at is not null then 'SCOPE_DISABLED'
     when w.work_id is null then 'WORK_NOT_FOUND'
     when w.final_state is not null then 'WORK_FAILED_OR_CANCELED'
@@ -113,7 +112,7 @@ select
     true
   ) as seqscan
 from (
-  select durable.scope.disabled_at, durable.scope.moved_at
+  select durable.scope.disabled_at
   from durable.scope
   where (
     durable.scope.scope_key = :scope_key
@@ -126,10 +125,7 @@ from (
     where (
       durable.work.scope_key = :scope_key
       and durable.work.work_id = case
-        when (
-          s.disabled_at is null
-          and s.moved_at is null
-        ) then cast(:work_id as uuid)
+        when s.disabled_at is null then cast(:work_id as uuid)
       end
     )
     for no key update

@@ -29,7 +29,6 @@ where (
 -- RecheckSql.READ_REFUSAL
 select
   case
-    when s.moved_at is not null then 'SCOPE_MOVED'
     when s.disabled_at is not null then 'SCOPE_DISABLED'
     when w.work_id is null then 'WORK_NOT_FOUND'
     when w.final_state is not null then 'WORK_FAILED_OR_CANCELED'
@@ -44,7 +43,7 @@ select
   end as refusal,
   (pg_catalog.current_setting('transaction_read_only') = 'off') as is_primary
 from (
-  select durable.scope.disabled_at, durable.scope.moved_at
+  select durable.scope.disabled_at
   from durable.scope
   where durable.scope.scope_key = :scope_key
 ) as s

@@ -73,7 +73,6 @@ where (
     durable.dispatch.state = cast('leased' as durable.dispatch_state)
     and durable.dispatch.lease_generation = :lease_generation
     and durable.dispatch.lease_owner is not distinct from cast(:lease_owner as uuid)
-    and not (durable.dispatch.moved)
     and durable.dispatch.cancel_requested_at is null
     and not (durable.dispatch.store_changed)
     and not (durable.dispatch.has_outcome)

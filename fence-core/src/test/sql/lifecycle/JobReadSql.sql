@@ -524,7 +524,7 @@ select
   found.code,
   found.job_contract_key,
   found.is_purged,
-  found.scope_state,
+  found.is_scope_disabled,
   found.awaits_callback,
   c.contract_key,
   c.name,
@@ -568,7 +568,7 @@ from (
     w.code,
     w.job_contract_key,
     w.is_purged,
-    w.scope_state,
+    w.is_scope_disabled,
     w.awaits_callback
   from
     unnest(cast(
@@ -606,13 +606,10 @@ from (
         durable.work.contract_key as job_contract_key,
         (durable.work.payload is null) as is_purged,
         (
-          select case
-            when durable.scope.moved_at is not null then 'moved'
-            when durable.scope.disabled_at is not null then 'disabled'
-          end
+          select (durable.scope.disabled_at is not null)
           from durable.scope
           where durable.scope.scope_key = durable.work.scope_key
-        ) as scope_state,
+        ) as is_scope_disabled,
         ((
           select 1 as one
           from durable.completion_event

@@ -806,8 +806,8 @@ select pg_catalog.set_config(
         and (((
           durable.dispatch.revision = bound.revision
           and durable.dispatch.lease_expires_at is not distinct from bound.lease_expires_at
-          and durable.dispatch.moved = (
-            select false
+          and (
+            select durable.store.epoch_no
             from durable.store
             where (
               durable.store.store_id = cast(:store_id as uuid)
@@ -817,7 +817,7 @@ select pg_catalog.set_config(
               and durable.store.min_reader_version <= durable.store.min_writer_version
               and durable.store.min_writer_version <= durable.store.schema_version
             )
-          )
+          ) is not null
           and bound.failover_no = (
             select durable.server.failover_no
             from durable.server

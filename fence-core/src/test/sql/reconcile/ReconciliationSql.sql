@@ -86,7 +86,6 @@ where (
   and durable.work.work_id = cast(:work_id as uuid)
   and durable.contract.contract_key = locked.contract_key
   and durable.scope.scope_key = :scope_key
-  and durable.scope.moved_at is null
 )
 returning
   durable.scope.scope_id,
@@ -153,8 +152,8 @@ from
     where (
       candidate.scope_key = :scope_key
       and candidate.work_id = cast(:work_id as uuid)
-      and candidate.moved = (
-        select false
+      and (
+        select durable.store.epoch_no
         from durable.store
         where (
           durable.store.store_id = cast(:store_id as uuid)
@@ -164,7 +163,7 @@ from
           and durable.store.min_reader_version <= durable.store.min_writer_version
           and durable.store.min_writer_version <= durable.store.schema_version
         )
-      )
+      ) is not null
       and ((candidate.failover_no = (
         select durable.server.failover_no
         from durable.server
@@ -249,8 +248,7 @@ with recursive
               select durable.dispatch_queue.scope_key, durable.dispatch_queue.contract_key, durable.dispatch_queue.work_id, durable.dispatch_queue.reconcile_at
               from durable.dispatch_queue
               where (
-                durable.dispatch_queue.moved = false
-                and durable.dispatch_queue.contract_key = contracts.contract_key
+                durable.dispatch_queue.contract_key = contracts.contract_key
                 and durable.dispatch_queue.reconcile_at is not null
                 and ((durable.dispatch_queue.failover_no = (
                   select durable.server.failover_no
@@ -289,8 +287,7 @@ from visited
           select durable.dispatch_queue.scope_key, durable.dispatch_queue.contract_key, durable.dispatch_queue.work_id, durable.dispatch_queue.reconcile_at
           from durable.dispatch_queue
           where (
-            durable.dispatch_queue.moved = false
-            and durable.dispatch_queue.contract_key = contracts.contract_key
+            durable.dispatch_queue.contract_key = contracts.contract_key
             and durable.dispatch_queue.reconcile_at is not null
             and ((durable.dispatch_queue.failover_no = (
               select durable.server.failover_no
@@ -353,7 +350,7 @@ from (
   where (
     candidate.scope_key = :scope_key
     and candidate.work_id = cast(:work_id as uuid)
-    and ((candidate.moved = false) is true)
+    and true
   )
   for no key update skip locked
 ) as locked

@@ -84,7 +84,6 @@ select
     where (
       durable.scope.scope_key = :scope_key
       and durable.scope.disabled_at is null
-      and durable.scope.moved_at is null
     )
   ) as scope_id,
   (pg_catalog.clock_timestamp() + durable.schedule.clock_offset) as now,
@@ -148,7 +147,6 @@ select
     where (
       durable.scope.scope_key = :scope_key
       and durable.scope.disabled_at is null
-      and durable.scope.moved_at is null
     )
   ) as scope_id,
   (pg_catalog.clock_timestamp() + durable.schedule.clock_offset) as now
@@ -162,7 +160,6 @@ where (
     where (
       durable.scope.scope_key = :scope_key
       and durable.scope.disabled_at is null
-      and durable.scope.moved_at is null
     )
   ) is not null
   and ((durable.schedule.contract_name || '/') || durable.schedule.contract_version) = any (

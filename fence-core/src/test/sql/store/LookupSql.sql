@@ -20,9 +20,8 @@ select
   ),
   pg_catalog.set_config('enable_seqscan', 'off', true);
 
--- LookupSql.BY_KEY[1]: MovedScopeSql.READ
--- LookupSql.BY_KEY[2]: LookupSql.FIND
--- LookupSql.BY_KEY[3]
+-- LookupSql.BY_KEY[1]: LookupSql.FIND
+-- LookupSql.BY_KEY[2]
 select
   pg_catalog.set_config(
     'durable.scopes',

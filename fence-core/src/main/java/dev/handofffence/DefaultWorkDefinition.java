@@ -44,9 +44,7 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
     @Override
     public WorkExecutor<P, R> executor() {
       return work -> {
-        Handoff<Void, R> handoff =
-            work.handOff(
-                tx -> authorization.allows(tx, work));
+        Handoff<Void, R> handoff = work.handOff(tx -> authorization.allows(tx, work));
         return call.apply(settings.apply(handoff)).execute(work);
       };
     }

@@ -29,7 +29,6 @@ select distinct d.datname::text
 from pg_catalog.pg_locks l join pg_catalog.pg_database d on d.oid = l.database
 where l.locktype = 'advisory' and l.objsubid = 1 and d.datname <> current_database()
   and ((l.classid::bigint << 32) | l.objid::bigint) = (select durable.scope_key('store ' || store_id) from durable.store)
-  and not exists (select from durable.all_scopes where moved_at is not null)
 order by 1
 ;
 

@@ -59,7 +59,8 @@ class BadReleaseTest {
   void jobsThatCannotRun_leaveTheRateLimitToTheOthers(boolean perScope) {
     Limit limit = Limit.rate(1, Duration.ofHours(1));
     Provider bank = Provider.named("bank-" + perScope);
-    var old = FlowFixture.contract().provider(perScope ? bank.limitPerScope(limit) : bank.limit(limit));
+    var old =
+        FlowFixture.contract().provider(perScope ? bank.limitPerScope(limit) : bank.limit(limit));
     var deployed = withBrokenUpgrade(old);
     var badRelease = FlowFixture.sending(deployed, work -> OK);
     flow.enqueue(old, 5, "a");

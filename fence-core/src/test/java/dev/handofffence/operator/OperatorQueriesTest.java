@@ -56,8 +56,7 @@ class OperatorQueriesTest {
     UUID ready = fixture.ready(scope, ProviderSafety.PROVIDER_KEYED);
     UUID leased = fixture.jobAt(Stage.LEASED, scope, ProviderSafety.PROVIDER_KEYED);
     UUID manual = fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
-    UUID undecodable =
-        fixture.jobAt(Stage.UNDECODABLE, scope, ProviderSafety.IDEMPOTENT);
+    UUID undecodable = fixture.jobAt(Stage.UNDECODABLE, scope, ProviderSafety.IDEMPOTENT);
     UUID done = fixture.jobAt(Stage.SUCCEEDED, scope, ProviderSafety.IDEMPOTENT);
     WorkFilter all = scopeFilter();
 

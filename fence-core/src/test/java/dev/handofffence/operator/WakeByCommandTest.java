@@ -48,16 +48,6 @@ class WakeByCommandTest {
   }
 
   @Test
-  void retryOfAnUndecodableJob_notifies() throws SQLException {
-    UUID work = fixture.jobAt(Stage.UNDECODABLE, scope, ProviderSafety.IDEMPOTENT);
-    insertIdleWorker();
-
-    assertChangedOne(fixture.retry(scope, work));
-
-    assertThat(notificationCount()).isEqualTo(1);
-  }
-
-  @Test
   void resolveAsNotApplied_notifies() throws SQLException {
     UUID work =
         fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);

@@ -215,7 +215,8 @@ class ResolutionTest {
 
   @Test
   void unambiguousJob_refusesEvidence() {
-    UUID work = fixture.jobAt(Stage.UNDECODABLE, scope, ProviderSafety.PROVIDER_KEYED);
+    UUID work = ambiguousJob(ProviderSafety.MANUAL_RESOLUTION);
+    assertChangedOne(fixture.resolve(scope, work, Evidence.notApplied()));
 
     assertRefused("resolve", work, Evidence.applied(null), Problem.NOT_AMBIGUOUS);
     assertRefused("reconcile", work, Evidence.notApplied(), Problem.NOT_AMBIGUOUS);
@@ -240,8 +241,7 @@ class ResolutionTest {
 
   @Test
   void undecodableJob_canBeRetried() {
-    UUID work =
-        fixture.jobAt(Stage.UNDECODABLE, scope, ProviderSafety.MANUAL_RESOLUTION);
+    UUID work = fixture.jobAt(Stage.UNDECODABLE, scope, ProviderSafety.MANUAL_RESOLUTION);
 
     assertChangedOne(fixture.retry(scope, work));
 

@@ -522,8 +522,7 @@ final class Transitions {
     }
     tables.windowPassed &= isAmbiguous(tables) || isApplied(tables);
     if (tables.dispatch == READY || tables.dispatch == SUSPENDED) {
-      boolean wasWaitingForEvidence =
-          tables.dispatch == SUSPENDED;
+      boolean wasWaitingForEvidence = tables.dispatch == SUSPENDED;
       decide(tables, cause, !wasWaitingForEvidence || tables.attempt < contract.attempts());
     }
   }
@@ -559,8 +558,7 @@ final class Transitions {
   }
 
   private static boolean staysSuspended(Tables tables, Cause cause) {
-    return tables.dispatch == SUSPENDED
-        && cause != Cause.RETRY;
+    return tables.dispatch == SUSPENDED && cause != Cause.RETRY;
   }
 
   /** Ends a job that will not be attempted again, unless its effect is unknown. */

@@ -77,13 +77,13 @@ class TenantSchemasTest {
     }
   }
 
-static DSLContext useTenant(DSLContext tx, String scope) {
-  if (!scope.matches("[a-z0-9_]{1,56}")) { // PostgreSQL would fold or truncate other names
-    throw new IllegalArgumentException("The scope is not a valid tenant name");
+  static DSLContext useTenant(DSLContext tx, String scope) {
+    if (!scope.matches("[a-z0-9_]{1,56}")) { // PostgreSQL would fold or truncate other names
+      throw new IllegalArgumentException("The scope is not a valid tenant name");
+    }
+    tx.execute("SET LOCAL search_path = tenant_" + scope);
+    return tx.configuration().deriveSettings(settings -> settings.withRenderSchema(false)).dsl();
   }
-  tx.execute("SET LOCAL search_path = tenant_" + scope);
-  return tx.configuration().deriveSettings(settings -> settings.withRenderSchema(false)).dsl();
-}
 
   @BeforeAll
   static void start() {
@@ -160,7 +160,9 @@ static DSLContext useTenant(DSLContext tx, String scope) {
       tenant
           .insertInto(DSL.table(DSL.name("public", "booking")))
           .set(DSL.field("id", String.class), id)
-          .set(DSL.field("status", String.class), DSL.field("?::bookingstatus", String.class, "PAID"))
+          .set(
+              DSL.field("status", String.class),
+              DSL.field("?::bookingstatus", String.class, "PAID"))
           .returningResult(DSL.field("status", String.class))
           .fetchSingle();
     } else {
