@@ -1,6 +1,7 @@
 package dev.handofffence;
 
 import dev.handofffence.internal.validation.Arguments;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -11,9 +12,10 @@ final class DefaultEvidence<R> implements Evidence<R> {
 
   private enum Kind {
     APPLIED,
-    NOT_APPLIED,
+    RULED_OUT,
     NOT_FOUND,
     REJECTED,
+    PENDING,
     UNKNOWN
   }
 
@@ -21,12 +23,13 @@ final class DefaultEvidence<R> implements Evidence<R> {
   private final @Nullable R result;
   private final @Nullable String code;
   private final @Nullable String reference;
+  private final @Nullable Duration timeout;
 
   /** Empty unless a lookup has found several operations. */
   private final List<Evidence<R>> several;
 
   private DefaultEvidence(Kind kind, @Nullable R result, @Nullable String code) {
-    this(kind, result, code, null, List.of());
+    this(kind, result, code, null, null, List.of());
   }
 
   private DefaultEvidence(
@@ -34,9 +37,11 @@ final class DefaultEvidence<R> implements Evidence<R> {
       @Nullable R result,
       @Nullable String code,
       @Nullable String reference,
+      @Nullable Duration timeout,
       List<Evidence<R>> several) {
     this.several = several;
     this.reference = reference;
+    this.timeout = timeout;
     this.kind = kind;
     this.result = result;
     this.code = code;
@@ -50,12 +55,17 @@ final class DefaultEvidence<R> implements Evidence<R> {
     return new DefaultEvidence<>(Kind.NOT_FOUND, null, null);
   }
 
-  static <R> Evidence<R> notApplied() {
-    return new DefaultEvidence<>(Kind.NOT_APPLIED, null, null);
+  static <R> Evidence<R> ruledOut() {
+    return new DefaultEvidence<>(Kind.RULED_OUT, null, null);
   }
 
   static <R> Evidence<R> rejected(String code) {
     return new DefaultEvidence<>(Kind.REJECTED, null, ExitCodes.sanitize(code));
+  }
+
+  static <R> Evidence<R> pending(String reference, Duration timeout) {
+    WorkExits.checkPending(reference, timeout);
+    return new DefaultEvidence<>(Kind.PENDING, null, null, reference, timeout, List.of());
   }
 
   static <R> Evidence<R> unknown() {
@@ -66,7 +76,7 @@ final class DefaultEvidence<R> implements Evidence<R> {
     for (Evidence<R> each : Objects.requireNonNull(operations, "operations")) {
       if (!Objects.requireNonNull(each, "operation").isUnknown() && each.reference().isEmpty()) {
         throw Arguments.invalid(
-            "each operation must be unknown(), or applied() or rejected() with a reference(..), but one was "
+            "each operation must be unknown(), pending(), or applied() or rejected() with a reference(..), but one was "
                 + each
                 + " without a reference");
       }
@@ -81,15 +91,16 @@ final class DefaultEvidence<R> implements Evidence<R> {
             all.stream()
                 .filter(Evidence::isApplied)
                 .findFirst()
+                .or(() -> all.stream().filter(Evidence::isPending).findFirst())
                 .or(() -> all.stream().filter(Evidence::isUnknown).findFirst())
                 .orElse(all.get(0));
     return new DefaultEvidence<>(
-        decisive.kind, decisive.result, decisive.code, decisive.reference, all);
+        decisive.kind, decisive.result, decisive.code, decisive.reference, decisive.timeout, all);
   }
 
   @Override
   public List<Evidence<R>> operations() {
-    if (kind == Kind.NOT_FOUND || kind == Kind.NOT_APPLIED) {
+    if (kind == Kind.NOT_FOUND || kind == Kind.RULED_OUT) {
       return List.of();
     }
     return several.isEmpty() ? List.of(this) : several;
@@ -99,11 +110,11 @@ final class DefaultEvidence<R> implements Evidence<R> {
   public Evidence<R> reference(String operation) {
     Arguments.reference(operation);
     if (kind != Kind.APPLIED && kind != Kind.REJECTED) {
-      throw Arguments.invalid("only applied() and rejected() evidence can have a reference");
+      throw Arguments.invalid("only applied() and rejected() evidence can be given a reference");
     } else if (!several.isEmpty()) {
       throw Arguments.invalid("each operation of allOf() already has its own reference");
     }
-    return new DefaultEvidence<>(kind, result, code, operation, List.of());
+    return new DefaultEvidence<>(kind, result, code, operation, null, List.of());
   }
 
   @Override
@@ -119,6 +130,16 @@ final class DefaultEvidence<R> implements Evidence<R> {
   @Override
   public boolean isNotFound() {
     return kind == Kind.NOT_FOUND;
+  }
+
+  @Override
+  public boolean isPending() {
+    return kind == Kind.PENDING;
+  }
+
+  @Override
+  public Optional<Duration> timeout() {
+    return Optional.ofNullable(timeout);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.handofffence;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -30,9 +31,9 @@ public sealed interface Evidence<R> permits DefaultEvidence {
    * gone, and the reconciler's {@link LookupDelay} had passed since (protocol section 7). Until
    * then, the library calls the reconciler again.
    *
-   * <p>The provider may be slower than declared. Unless an idempotency key covers the next request,
-   * the effect therefore stays unknown, and the job may be sent once more in its life. This
-   * evidence never closes an operation that the provider has accepted.
+   * <p>The provider may still process a request that it does not list, so this evidence never
+   * closes a recorded attempt. The job needs attention, and its lookups continue. It closes only
+   * the attempts that a failover may have lost.
    *
    * @param <R> the result type
    * @return the evidence
@@ -42,21 +43,45 @@ public sealed interface Evidence<R> permits DefaultEvidence {
   }
 
   /**
-   * Reports that the effect did not occur and that no earlier attempt can still cause it, for
-   * example because the provider has voided the key. For an empty search result, a reconciler
-   * returns {@link #notFound} instead.
+   * Vouches that no request of the job has taken effect and that none still can, for example
+   * because the provider has voided it or it has expired. The job can then be sent again. For an
+   * empty search result, return {@link #notFound} instead.
+   *
+   * <p>From a reconciler, this counts only once every sender has ended and any bounded {@link
+   * LookupDelay} has passed. It closes recorded attempts once in a job's life, and afterward counts
+   * as {@link #notFound}. From an operator, it is the finding "not applied", which has neither that
+   * delay nor that limit (protocol section 7).
    *
    * @param <R> the result type
    * @return the evidence
    */
-  static <R> Evidence<R> notApplied() {
-    return DefaultEvidence.notApplied();
+  static <R> Evidence<R> ruledOut() {
+    return DefaultEvidence.ruledOut();
   }
 
   /**
-   * Reports that the provider has definitively rejected the operation. Unlike {@link #notApplied},
+   * Reports an operation that the provider is still processing. Only a reconciler can report this.
+   *
+   * <p>The job becomes {@link WorkState#PENDING}, as after {@link WorkExit#pending}, and cannot be
+   * resolved as not applied. This evidence closes no request, and changes nothing if the operation
+   * is already known (protocol section 7).
+   *
+   * @param <R> the result type
+   * @param reference the provider's ID of the operation, 1 to 255 characters
+   * @param timeout how long after the operation's first report the job needs attention; 1 second to
+   *     366 days
+   * @return the evidence
+   * @throws FenceException DUR100 if an argument is out of range
+   */
+  static <R> Evidence<R> pending(String reference, Duration timeout) {
+    return DefaultEvidence.pending(reference, timeout);
+  }
+
+  /**
+   * Reports that the provider has definitively rejected the operation. Unlike {@link #ruledOut},
    * this fails the job instead of retrying it. From a reconciler, it rules out a request that got
-   * no answer only under the conditions of {@link #notFound}.
+   * no answer only after the waits of {@link #notFound}, and only if the rejection cannot be that
+   * of another request.
    *
    * @param <R> the result type
    * @param code the provider's reason. It is normalized like a {@link WorkExit} code: characters
@@ -82,12 +107,13 @@ public sealed interface Evidence<R> permits DefaultEvidence {
    * Reports all operations that a lookup has found for the job. Only a reconciler can report more
    * than one. Two applied operations are a conflict of the kind {@code DUPLICATE_EFFECT}.
    *
-   * <p>The accessors of the returned evidence describe the first applied operation, or else an
-   * unfinished one, or else the first rejected one.
+   * <p>The accessors of the returned evidence describe the first applied operation, or else a
+   * pending one, or else an unknown one, or else the first rejected one.
    *
    * @param <R> the result type
    * @param operations each is {@link #applied} or {@link #rejected} with a {@linkplain
-   *     #reference(String) reference}, or {@link #unknown} if it has not finished
+   *     #reference(String) reference}, {@link #pending} if it has not finished, or {@link #unknown}
+   *     if it could not be read
    * @return the evidence; {@link #notFound} if the list is empty
    * @throws FenceException DUR100 if an element is other evidence, or lacks its reference
    */
@@ -114,7 +140,13 @@ public sealed interface Evidence<R> permits DefaultEvidence {
   /** {@return whether the provider has no record of the job} */
   boolean isNotFound();
 
-  /** {@return whether the outcome is still unknown} */
+  /** {@return whether the provider is still processing the operation} */
+  boolean isPending();
+
+  /** {@return the timeout of {@link #pending} evidence, otherwise empty} */
+  Optional<Duration> timeout();
+
+  /** {@return whether this is {@link #unknown} evidence} */
   boolean isUnknown();
 
   /** {@return the provider's result, if available} */
@@ -125,7 +157,7 @@ public sealed interface Evidence<R> permits DefaultEvidence {
 
   /**
    * {@return the operations of {@link #allOf}, or else this evidence; empty for {@link #notFound}
-   * and {@link #notApplied}}
+   * and {@link #ruledOut}}
    */
   List<Evidence<R>> operations();
 

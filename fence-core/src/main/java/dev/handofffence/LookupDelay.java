@@ -6,7 +6,8 @@ import java.util.Optional;
 
 /**
  * How long a request can take to become visible to a {@link WorkReconciler} after its sender has
- * given up (protocol section 7). {@link Evidence#notFound} proves nothing before then. Immutable.
+ * given up (protocol section 7). No negative answer closes an unanswered request before then.
+ * Immutable.
  *
  * <p>The declaration of the reconciler's worker decides, so it also affects jobs that are already
  * enqueued. Deploy a longer delay to every worker before you rely on it.
@@ -14,8 +15,8 @@ import java.util.Optional;
 public sealed interface LookupDelay permits DeclaredLookupDelay {
 
   /**
-   * Declares a bound. If a request takes longer, its effect can happen twice, because {@link
-   * Evidence#notFound} permits one resend.
+   * Declares a bound. If a request that a failover has lost takes longer, its effect can happen
+   * twice, because {@link Evidence#notFound} then lets the job continue.
    *
    * @param bound 100 ms to 30 days. Add the provider's longest processing time, the lag of its
    *     search and, unless the client resets its connections, two minutes of TCP retransmissions.
@@ -30,7 +31,7 @@ public sealed interface LookupDelay permits DeclaredLookupDelay {
   /**
    * Declares that no bound is known. A lookup that finds nothing, or only a rejection, then never
    * closes a request that got no answer. The job stays suspended with an unknown effect until a
-   * success is found or an operator resolves it.
+   * success is found, the reconciler answers {@link Evidence#ruledOut} or an operator resolves it.
    *
    * @return the delay
    */

@@ -158,8 +158,7 @@ final class WorkExits {
   record Pending<R>(String reference, Duration timeout, Optional<String> explanation)
       implements WorkExit.Pending<R> {
     Pending {
-      Arguments.reference(reference);
-      Arguments.between("timeout", timeout, Duration.ofSeconds(1), Duration.ofDays(366));
+      checkPending(reference, timeout);
     }
 
     @Override
@@ -171,5 +170,10 @@ final class WorkExits {
     public WorkExit<R> explanation(@Nullable String text) {
       return new WorkExits.Pending<>(reference, timeout, unlessBlank(text));
     }
+  }
+
+  static void checkPending(String reference, Duration timeout) {
+    Arguments.reference(reference);
+    Arguments.between("timeout", timeout, Duration.ofSeconds(1), Duration.ofDays(366));
   }
 }

@@ -6,9 +6,8 @@ package dev.handofffence;
  *
  * <p>Workers call the reconciler for a suspended job, with backoff, until the outcome is known.
  * After an ambiguous attempt, the first call waits for the lease duration (30 seconds by default)
- * or the initial retry delay, whichever is longer. They also call it daily for a pending job, and
- * before and after the resend that {@link Evidence#notFound} permits. A reconciler must not cause
- * the effect, and may be called concurrently for the same job.
+ * or the initial retry delay, whichever is longer. They also call it daily for a pending job. A
+ * reconciler must not cause the effect, and may be called concurrently for the same job.
  *
  * <pre>{@code
  * public Evidence<String> reconcile(Work<Charge, String> work, CancellationToken cancellation) {
@@ -31,11 +30,12 @@ public interface WorkReconciler<P, R> {
    * got no answer, it waits like {@link Evidence#notFound}. Negative evidence covers only the
    * requests with this worker's {@linkplain WorkContract#destination(String) destination}.
    *
-   * @param work the job, which can be in any state
+   * @param work the job, which is suspended or pending
    * @param cancellation canceled when the worker stops or the call exceeds the contract's lease
    *     duration
-   * @return the outcome at the provider, {@link Evidence#notFound} if it has no record of the job,
-   *     or {@link Evidence#unknown} to try again later
+   * @return the outcome at the provider, {@link Evidence#pending} if it is still processing, {@link
+   *     Evidence#notFound} if it has no record of the job, or {@link Evidence#unknown} to try again
+   *     later
    * @throws Exception if the query fails; it is retried later
    */
   Evidence<R> reconcile(Work<P, R> work, CancellationToken cancellation) throws Exception;

@@ -107,7 +107,7 @@ class IdempotencyWindowTest {
     billing.charge(contract);
     billing.advance(ofDays(3));
 
-    store.operator().resolve(billing.all(), Evidence.notApplied(), AUDIT);
+    store.operator().resolve(billing.all(), Evidence.ruledOut(), AUDIT);
     billing.chargeAndLoseResponse(contract);
     billing.advance(ofHours(1));
     billing.charge(contract);

@@ -75,7 +75,7 @@ class RetryBudgetTest {
     billing.exitWith(contract, WorkExit.ambiguous("timeout"));
     billing.advance(ofDays(3));
 
-    store.operator().resolve(billing.all(), Evidence.notApplied(), AUDIT);
+    store.operator().resolve(billing.all(), Evidence.ruledOut(), AUDIT);
     store.operator().retry(billing.all(), AUDIT);
     billing.charge(contract);
 

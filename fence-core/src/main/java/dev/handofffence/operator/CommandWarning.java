@@ -26,7 +26,7 @@ public enum CommandWarning {
           "The provider has not confirmed this, and will not be asked. Your application's completion callbacks"
               + " run as for a real success, so they can mark an unpaid order as paid and send its receipt.";
       case NOT_APPLIED ->
-          "The provider has not confirmed this, and will not be asked. If an earlier request did arrive,"
+          "First have the provider confirm that it has none of these requests, and that nothing is queued. If an earlier request did arrive,"
               + " or still can, a customer can be charged or paid twice.";
       case REJECTED ->
           "The provider will not be asked. Your application's completion callbacks run as for a real rejection,"

@@ -15,9 +15,8 @@ public enum SuspendReason {
   /** The reconciler has found nothing, but {@link WorkView#awaitedWorker} may still send. */
   AWAITING_SENDER(Problem.AMBIGUOUS_OUTCOME),
   /**
-   * The reconciler has found nothing after the lookup delay, and the job cannot be sent again: its
-   * one resend got no answer either, or it has stopped. An operator must ask the provider. Lookups
-   * continue meanwhile.
+   * The reconciler has found nothing after the lookup delay, but the provider may still process the
+   * request. An operator must ask the provider. Lookups continue meanwhile.
    */
   NOT_FOUND(Problem.AMBIGUOUS_OUTCOME),
 

@@ -176,7 +176,7 @@ final class CrashFixture implements AutoCloseable {
 
   /** Resolves the job as not applied. If the job is still suspended, also retries it. */
   void resolveAsNotApplied(ProviderSafety safety) {
-    assertChangedOne(store.operator().resolve(filterFor(safety), Evidence.notApplied(), TICKET));
+    assertChangedOne(store.operator().resolve(filterFor(safety), Evidence.ruledOut(), TICKET));
     if (state(safety).startsWith("suspended")) {
       retry(safety);
     }

@@ -218,7 +218,7 @@ class OrderingUnderKillsTest {
       Evidence<String> evidence =
           fixture.provider.calls(work.workId()) > 0
               ? Evidence.applied("sent")
-              : Evidence.notApplied();
+              : Evidence.ruledOut();
       database.execute("DELETE FROM app.ledger WHERE provider_key = '" + work.providerKey() + "'");
       operator.resolve(WorkFilter.byId(work.workId()), evidence, AuditInfo.reason("looked up"));
     }

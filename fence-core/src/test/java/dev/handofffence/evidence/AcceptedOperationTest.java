@@ -42,7 +42,7 @@ class AcceptedOperationTest {
     shop.enqueue("timed-out", TIME_OUT);
     shop.attempt(ORDER, ACCEPT, ACCEPT);
 
-    CommandResult result = shop.resolve(Shop.byContract(), Evidence.notApplied());
+    CommandResult result = shop.resolve(Shop.byContract(), Evidence.ruledOut());
     shop.runLater();
 
     assertThat(shop.bank.requests(ORDER)).isOne();
@@ -60,7 +60,7 @@ class AcceptedOperationTest {
   void resolutionAsNotApplied_isRefusedEvenIfItNamesTheJob(Duration age, WorkState state) {
     acceptAndWait(age);
 
-    CommandResult result = shop.resolve(shop.byId(ORDER), Evidence.notApplied());
+    CommandResult result = shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
     shop.runLater();
 
     assertThat(shop.bank.requests(ORDER)).isOne();

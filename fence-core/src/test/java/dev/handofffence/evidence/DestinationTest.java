@@ -233,7 +233,7 @@ class DestinationTest {
     deploy(PROVIDER_KEYED, OTHER_PROVIDER);
     shop.settle();
     shop.retry(shop.byId("declined").includingRejected());
-    shop.resolve(shop.byId("resolved"), Evidence.notApplied());
+    shop.resolve(shop.byId("resolved"), Evidence.ruledOut());
     shop.settle();
 
     for (String order : List.of("declined", "resolved", "refused", "new")) {
@@ -252,7 +252,7 @@ class DestinationTest {
     Evidence<String> evidence() {
       return switch (this) {
         case NOT_FOUND -> Evidence.notFound();
-        case NOT_APPLIED -> Evidence.notApplied();
+        case NOT_APPLIED -> Evidence.ruledOut();
         case REJECTED -> Evidence.rejected("no_such_payment");
       };
     }

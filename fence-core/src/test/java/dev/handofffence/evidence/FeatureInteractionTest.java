@@ -47,7 +47,7 @@ class FeatureInteractionTest {
     Payment payment = new Payment(store, ProviderSafety.RECONCILE_BEFORE_RETRY);
     Runnable respond = payment.blockInSend(Payment.pending("pi_1"));
     payment.loseLease();
-    store.whileSendersSeemGone(() -> payment.resolve(Evidence.notApplied()));
+    store.whileSendersSeemGone(() -> payment.resolve(Evidence.ruledOut()));
     payment.run(
         work -> {
           respond.run();
@@ -84,7 +84,7 @@ class FeatureInteractionTest {
     Payment payment = new Payment(store, safety);
     Runnable respond = payment.blockInSend(WorkExit.succeeded("ch_1"));
     loseClaim();
-    store.whileSendersSeemGone(() -> payment.resolve(Evidence.notApplied()));
+    store.whileSendersSeemGone(() -> payment.resolve(Evidence.ruledOut()));
     payment.attempt(
         key -> {
           respond.run();
@@ -179,7 +179,7 @@ class FeatureInteractionTest {
     payment.timeOut();
     assertThat(payment.details().reference()).contains("pi_1");
     payment.resolve(Evidence.rejected("expired"));
-    payment.resolve(Evidence.notApplied()); // rules out the other attempts that may have been lost
+    payment.resolve(Evidence.ruledOut()); // rules out the other attempts that may have been lost
     payment.retry();
 
     payment.attempt(key -> WorkExit.ambiguous("timeout"));
@@ -234,7 +234,7 @@ class FeatureInteractionTest {
   void pendingOutcomeOfALostClaim_passesItsReferenceToTheReconciler() {
     Payment payment = new Payment(store, ProviderSafety.RECONCILE_BEFORE_RETRY);
     payment.reconciler =
-        (work, token) -> work.reference().map(Evidence::applied).orElseGet(Evidence::notApplied);
+        (work, token) -> work.reference().map(Evidence::applied).orElseGet(Evidence::ruledOut);
     Runnable respond = payment.blockInSend(Payment.pending("pi_1"));
     loseClaim();
     respond.run();

@@ -213,7 +213,7 @@ class ForgottenFactsTest {
     shop.deploy(RECONCILE_BEFORE_RETRY);
     stall(status, exit);
     shop.cancel(ORDER);
-    ruleOut(Evidence.notApplied());
+    ruleOut(Evidence.ruledOut());
   }
 
   private boolean callsAPerson() {
@@ -247,7 +247,7 @@ class ForgottenFactsTest {
   }
 
   private void ruleOutAndRetry() {
-    ruleOut(Evidence.notApplied());
+    ruleOut(Evidence.ruledOut());
     if (shop.state(ORDER) == WorkState.SUSPENDED) {
       shop.retry(shop.byId(ORDER));
     }

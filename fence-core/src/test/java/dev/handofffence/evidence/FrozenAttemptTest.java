@@ -183,7 +183,7 @@ class FrozenAttemptTest {
       shop.reconciles = true;
       shop.runLater();
     } else {
-      shop.store.whileSendersSeemGone(() -> shop.resolve(shop.byId(ORDER), Evidence.notApplied()));
+      shop.store.whileSendersSeemGone(() -> shop.resolve(shop.byId(ORDER), Evidence.ruledOut()));
     }
     assertThat(shop.state(ORDER)).isEqualTo(READY);
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.NO);

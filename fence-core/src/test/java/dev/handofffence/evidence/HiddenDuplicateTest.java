@@ -33,23 +33,16 @@ class HiddenDuplicateTest {
 
   @AutoClose private final Shop shop = new Shop();
 
-  private volatile boolean isSearchLagging = true;
-
   @BeforeEach
   void deployWithoutKeys() {
     shop.deploy(RECONCILE_BEFORE_RETRY);
     shop.reconciles = true;
-    shop.reconciler =
-        (work, cancellation) ->
-            isSearchLagging
-                ? Evidence.notFound()
-                : Evidence.allOf(
-                    shop.bank.search(work.providerKey()).stream().map(Shop::evidence).toList());
+    shop.reconciler = (work, cancellation) -> Evidence.ruledOut();
   }
 
   @Test
   void operatorFindsAChargeBesideThePendingOne() {
-    pendingResend();
+    pendingSecondCharge();
 
     shop.resolve(shop.byId(ORDER), Shop.evidence(shop.bank.first(ORDER)));
 
@@ -84,35 +77,22 @@ class HiddenDuplicateTest {
   @ParameterizedTest
   @EnumSource
   void pendingChargeIsReportedAfterALossWasDismissed(Channel channel) {
-    Operation resend = pendingResend();
+    Operation second = pendingSecondCharge();
     succeedDuringALosslessFailover();
 
-    shop.report(resend.pay(), channel);
-
-    assertThat(shop.conflicts(ORDER)).containsExactly(DUPLICATE_EFFECT);
-  }
-
-  @Test
-  void pendingChargeIsFollowedUpAfterALossWasDismissed() {
-    Operation resend = pendingResend();
-    succeedDuringALosslessFailover();
-    isSearchLagging = false;
-    shop.runLater();
-
-    resend.pay();
-    shop.settle();
+    shop.report(second.pay(), channel);
 
     assertThat(shop.conflicts(ORDER)).containsExactly(DUPLICATE_EFFECT);
   }
 
   @Test
   void acknowledgedDuplicate_isReportedAgainWhenItIsPaid() {
-    Operation resend = pendingResend();
+    Operation second = pendingSecondCharge();
     shop.webhook(shop.bank.first(ORDER));
     shop.store.operator().acknowledge(shop.store.operator().conflicts().get(0), Payment.AUDIT);
 
-    shop.webhook(resend.pay());
-    shop.report(resend, Channel.SETTLEMENT);
+    shop.webhook(second.pay());
+    shop.report(second, Channel.SETTLEMENT);
 
     assertThat(shop.conflicts(ORDER)).containsExactly(DUPLICATE_EFFECT);
   }
@@ -137,20 +117,20 @@ class HiddenDuplicateTest {
   @ParameterizedTest
   @EnumSource(names = {"PAID", "PROCESSING"})
   void newChargeInTheReportThatReversesAnAcknowledgedDuplicate(Bank.Status earlier) {
-    Operation resend = pendingResend();
+    Operation second = pendingSecondCharge();
     shop.webhook(shop.bank.first(ORDER));
     if (earlier == Bank.Status.PAID) {
-      shop.webhook(resend.pay());
+      shop.webhook(second.pay());
     }
     shop.store
         .operator()
         .conflicts()
         .forEach(each -> shop.store.operator().acknowledge(each, Payment.AUDIT));
-    Operation third = charge(resend.providerKey);
+    Operation third = charge(second.providerKey);
 
     shop.reconcile(
         false,
-        SettlementLine.rejected(resend.decline().reference, "reversed"),
+        SettlementLine.rejected(second.decline().reference, "reversed"),
         SettlementLine.applied(third.reference).providerKey(third.providerKey));
 
     assertThat(shop.bank.charges(ORDER)).isEqualTo(2);
@@ -161,7 +141,7 @@ class HiddenDuplicateTest {
   void lossIsTheFirstRequestThatIsNotIdempotent() {
     shop.deploy(IDEMPOTENT);
     shop.attempt(ORDER, PAY_THEN_TIME_OUT);
-    shop.resolve(shop.byId(ORDER), Evidence.notApplied());
+    shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
     shop.deploy(RECONCILE_BEFORE_RETRY);
     shop.bank.beforeResponse =
         second -> {
@@ -179,7 +159,7 @@ class HiddenDuplicateTest {
 
   @Test
   void operatorFindsAChargeBesideAReversedOne_withoutAConflict() {
-    Operation reversed = pendingResend().decline();
+    Operation reversed = pendingSecondCharge().decline();
     shop.webhook(reversed);
     shop.webhook(reversed, Shop.Match.BY_PROVIDER_KEY, Bank.Status.PAID);
 
@@ -224,8 +204,11 @@ class HiddenDuplicateTest {
     return shop.bank.create(ORDER, providerKey, Bank.Status.PAID);
   }
 
-  /** Returns the operation of a resend, after the lookups have missed the first charge. */
-  private Operation pendingResend() {
+  /**
+   * Returns the operation of a second request, after the reconciler has wrongly ruled out the first
+   * charge.
+   */
+  private Operation pendingSecondCharge() {
     shop.attempt(ORDER, PAY_THEN_TIME_OUT, ACCEPT);
     shop.runLater();
     shop.run();

@@ -36,7 +36,7 @@ class LateEvidenceTest {
     assertThat(payment.state()).isEqualTo(WorkState.SUSPENDED);
     respond.run();
     assertThat(payment.work().result()).contains("ch_1");
-    assertThat(payment.resolve(Evidence.notApplied()).changed()).isZero();
+    assertThat(payment.resolve(Evidence.ruledOut()).changed()).isZero();
     assertThat(payment.conflicts()).isEmpty();
   }
 
@@ -48,7 +48,7 @@ class LateEvidenceTest {
     payment.reconciler =
         (work, token) -> {
           respond.run();
-          return Evidence.notApplied();
+          return Evidence.ruledOut();
         };
     payment.timeOut();
     payment.runDue();
@@ -61,7 +61,7 @@ class LateEvidenceTest {
     Payment payment = new Payment(STORE, ProviderSafety.RECONCILE_BEFORE_RETRY);
     Runnable respond = payment.blockInSend(WorkExit.succeeded("ch_1"));
     payment.loseLease();
-    STORE.whileSendersSeemGone(() -> payment.resolve(Evidence.notApplied()));
+    STORE.whileSendersSeemGone(() -> payment.resolve(Evidence.ruledOut()));
     payment.run(
         work -> {
           respond.run();
@@ -77,7 +77,7 @@ class LateEvidenceTest {
     Payment payment = new Payment(STORE, ProviderSafety.MANUAL_RESOLUTION);
     Runnable respond = payment.blockInSend(WorkExit.succeeded("ch_1"));
     payment.loseLease();
-    STORE.whileSendersSeemGone(() -> payment.resolve(Evidence.notApplied()));
+    STORE.whileSendersSeemGone(() -> payment.resolve(Evidence.ruledOut()));
     payment.cancel();
     var job = payment.details().work();
     respond.run();
@@ -97,7 +97,7 @@ class LateEvidenceTest {
     Payment payment = new Payment(STORE, ProviderSafety.MANUAL_RESOLUTION);
     Runnable respond = payment.blockInSend(WorkExit.succeeded("ch_1"));
     payment.loseLease();
-    STORE.whileSendersSeemGone(() -> payment.resolve(Evidence.notApplied()));
+    STORE.whileSendersSeemGone(() -> payment.resolve(Evidence.ruledOut()));
     payment.cancel();
     respond.run();
 
@@ -157,7 +157,7 @@ class LateEvidenceTest {
     Payment payment = new Payment(STORE, ProviderSafety.RECONCILE_BEFORE_RETRY);
     Runnable respond = payment.blockInSend(WorkExit.succeeded("ch_1"));
     payment.loseLease();
-    STORE.whileSendersSeemGone(() -> payment.resolve(Evidence.notApplied()));
+    STORE.whileSendersSeemGone(() -> payment.resolve(Evidence.ruledOut()));
     payment.attempt(key -> WorkExit.succeeded("ch_2"));
     respond.run();
     assertThat(payment.work().result()).contains("ch_2");
@@ -182,7 +182,7 @@ class LateEvidenceTest {
     payment.attempt(key -> WorkExit.ambiguous("timeout"));
     payment.reconciler =
         (work, token) -> {
-          payment.resolve(Evidence.notApplied());
+          payment.resolve(Evidence.ruledOut());
           payment.cancel();
           return Evidence.applied("ch_1");
         };
@@ -206,7 +206,7 @@ class LateEvidenceTest {
       payment.attempt(key -> WorkExit.ambiguous("timeout"));
     }
     WorkHistoryEntry[] before = payment.details().history().toArray(WorkHistoryEntry[]::new);
-    payment.resolve(Evidence.notApplied());
+    payment.resolve(Evidence.ruledOut());
     payment.retry();
     payment.runDue();
 

@@ -144,7 +144,7 @@ class NeedsAttentionTest {
     assertJob(WorkStatus.SUCCEEDED, true);
     assertThat(statistics().unfinished()).isEmpty();
 
-    shop.resolve(shop.byId(ORDER), Evidence.notApplied());
+    shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
     assertJob(WorkStatus.SUCCEEDED, false);
   }
 
@@ -163,7 +163,7 @@ class NeedsAttentionTest {
   void resolvedReversalThatAFailoverPutsInDoubt_leavesTheAlertToTheFailover() {
     shop.attempt(ORDER, Reply.PAY);
     shop.webhook(shop.bank.first(ORDER).decline());
-    shop.resolve(shop.byId(ORDER), Evidence.notApplied());
+    shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
     shop.rotateEpoch();
     shop.cancelAsOperator(shop.byId(ORDER)); // stores the loss
 
@@ -236,7 +236,7 @@ class NeedsAttentionTest {
     shop.purge();
     assertJob(WorkStatus.SUCCEEDED, true);
 
-    shop.resolve(shop.byId(ORDER), Evidence.notApplied());
+    shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
     shop.run();
     shop.purge();
     assertThat(shop.view(ORDER).isPurged()).isTrue();

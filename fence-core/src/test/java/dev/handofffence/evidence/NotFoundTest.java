@@ -37,7 +37,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests when a reconciler's "not found" is conclusive, with default settings. */
+/** Tests when a reconciler's negative answer is conclusive, with default settings. */
 class NotFoundTest {
 
   private static final Duration DELAY = ofMinutes(5);
@@ -46,10 +46,9 @@ class NotFoundTest {
   @AutoClose private final Shop shop = new Shop();
 
   @BeforeEach
-  void useTheDocumentedReconciler() {
+  void deployWithoutKeys() {
     shop.deploy(RECONCILE_BEFORE_RETRY);
     shop.reconciles = true;
-    shop.ifAbsent = Evidence.notFound();
   }
 
   @Test
@@ -83,6 +82,7 @@ class NotFoundTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void unboundedDelay_neverRulesOutARequest(boolean findsADecline) {
+    shop.ifAbsent = Evidence.notFound();
     shop.attempt(ORDER, TIME_OUT);
     shop.lookupDelay = LookupDelay.unbounded();
     if (findsADecline) {
@@ -279,6 +279,7 @@ class NotFoundTest {
 
   @Test
   void afterAFailover_oldAndNewJobsRunWithoutAnOperator() {
+    shop.ifAbsent = Evidence.notFound();
     shop.enqueue(ORDER);
     shop.disconnectStandby();
     shop.failOver();
@@ -298,7 +299,7 @@ class NotFoundTest {
     shop.attempt(ORDER, TIME_OUT);
 
     assertThatThrownBy(() -> shop.resolve(shop.byId(ORDER), Evidence.notFound()))
-        .hasMessageContainingAll("DUR100", "notFound()");
+        .hasMessageContainingAll("DUR100", "NOT_FOUND");
   }
 
   /** Leaves the store as a worker does that dies after its handoff. */

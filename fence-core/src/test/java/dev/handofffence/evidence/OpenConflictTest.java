@@ -185,7 +185,7 @@ class OpenConflictTest {
       case "several" -> name("lookup", Evidence.allOf(List.of(RETURNED.reference("d0"), evidence)));
       case "resolve" -> payment.resolve(evidence);
       case "correct" -> {
-        payment.resolve(Evidence.notApplied());
+        payment.resolve(Evidence.ruledOut());
         operator.correct(WorkFilter.byId(payment.id), evidence, AUDIT);
       }
       default ->

@@ -44,7 +44,7 @@ class OperationIdentityTest {
   void webhookForASecondCharge_isAConflict(Source source) {
     shop.deploy(RECONCILE_BEFORE_RETRY);
     shop.attempt(ORDER, TIME_OUT);
-    shop.resolve(shop.byId(ORDER), Evidence.notApplied());
+    shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
     Operation paid = succeed(source);
     Operation delayed = shop.bank.create(ORDER, paid.providerKey, Bank.Status.PAID);
 

@@ -163,7 +163,7 @@ class PendingOutcomeTest {
   @Test
   void invalidOutcome_changesNothing() {
     Payment payment = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
-    assertThatThrownBy(() -> payment.complete("pi_1", Evidence.notApplied()))
+    assertThatThrownBy(() -> payment.complete("pi_1", Evidence.ruledOut()))
         .hasMessageContaining("applied() or rejected()");
     assertThatThrownBy(() -> payment.complete("a\0", Evidence.applied("paid")))
         .hasMessageContaining("reference");

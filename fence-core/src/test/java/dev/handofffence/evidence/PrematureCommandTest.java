@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Tests commands on jobs that are right to wait. */
 class PrematureCommandTest {
   private static final List<Evidence<String>> NO_EFFECT =
-      List.of(Evidence.notApplied(), Evidence.rejected("declined"));
+      List.of(Evidence.ruledOut(), Evidence.rejected("declined"));
 
   @AutoClose private final Shop shop = new Shop();
 
@@ -47,7 +47,7 @@ class PrematureCommandTest {
         .hasSize(1);
 
     resume.accept(Reply.TIME_OUT);
-    assertThat(shop.resolve(shop.byId(ORDER), Evidence.notApplied()).changed()).isOne();
+    assertThat(shop.resolve(shop.byId(ORDER), Evidence.ruledOut()).changed()).isOne();
   }
 
   @Test
@@ -60,7 +60,7 @@ class PrematureCommandTest {
     shop.restore();
     shop.runLater();
 
-    assertThat(shop.resolve(shop.byId(ORDER), Evidence.notApplied()).changed()).isOne();
+    assertThat(shop.resolve(shop.byId(ORDER), Evidence.ruledOut()).changed()).isOne();
   }
 
   @ParameterizedTest
@@ -81,7 +81,7 @@ class PrematureCommandTest {
         assertThat(shop.resolve(filter, finding).refused()).containsEntry(Problem.RECOVERING, 2L);
       }
     }
-    assertThat(shop.resolve(shop.byId("other"), Evidence.notApplied()).changed()).isOne();
+    assertThat(shop.resolve(shop.byId("other"), Evidence.ruledOut()).changed()).isOne();
 
     shop.settle();
     assertThat(shop.bank.charges(ORDER)).isOne();

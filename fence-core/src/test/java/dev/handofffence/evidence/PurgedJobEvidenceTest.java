@@ -92,7 +92,7 @@ class PurgedJobEvidenceTest {
   void undoneCorrection_reportsTheSkippedCallbackEvenWithoutAPurge() {
     shop.attempt(ORDER);
     shop.settle();
-    shop.correct(shop.byId(ORDER), Evidence.notApplied());
+    shop.correct(shop.byId(ORDER), Evidence.ruledOut());
     shop.settle();
 
     shop.correct(shop.byId(ORDER), Shop.evidence(shop.bank.first(ORDER)));
@@ -106,7 +106,7 @@ class PurgedJobEvidenceTest {
   void chargeOfARequestThatWasRuledOut_reportsTheSkippedCallback() {
     shop.attempt(ORDER, TIME_OUT);
     shop.cancel(ORDER);
-    shop.resolve(shop.byId(ORDER), Evidence.notApplied());
+    shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
     purge();
 
     shop.webhook(shop.bank.create(ORDER, shop.work(ORDER).providerKey(), Bank.Status.PAID));
@@ -164,7 +164,7 @@ class PurgedJobEvidenceTest {
     shop.attempt(ORDER, TIME_OUT);
     UUID providerKey = shop.work(ORDER).providerKey();
     Operation declined = shop.bank.create(ORDER, providerKey, Bank.Status.DECLINED);
-    shop.resolve(shop.byId(ORDER), Evidence.notApplied());
+    shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
     purge();
 
     shop.webhook(declined);

@@ -36,7 +36,7 @@ class ReadersAgreeTest {
     assertThat(shop.status(ORDER, "effect")).as("SQL cannot know yet").isEqualTo("UNKNOWN");
     assertThat(shop.store.snapshotOf(shop.work(ORDER).workId())).isEqualTo(rows);
 
-    assertThat(shop.resolve(shop.byId(ORDER), Evidence.notApplied()).refused()).isNotEmpty();
+    assertThat(shop.resolve(shop.byId(ORDER), Evidence.ruledOut()).refused()).isNotEmpty();
     assertThat(shop.cancelAsOperator(WorkFilter.all().effect(UNKNOWN)).changed()).isZero();
     assertThat(shop.cancel(ORDER).effect()).isEqualTo(NO);
   }
@@ -90,7 +90,7 @@ class ReadersAgreeTest {
     failOver();
 
     assertEveryReaderSays(UNKNOWN);
-    assertThat(shop.resolve(shop.byId(ORDER), Evidence.notApplied()).changed()).isOne();
+    assertThat(shop.resolve(shop.byId(ORDER), Evidence.ruledOut()).changed()).isOne();
     assertEveryReaderSays(NO);
   }
 

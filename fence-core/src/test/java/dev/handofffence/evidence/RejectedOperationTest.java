@@ -114,7 +114,7 @@ class RejectedOperationTest {
     Payment payment = new Payment(store, ProviderSafety.IDEMPOTENT);
     failOver();
     if (byResolution) {
-      payment.resolve(Evidence.notApplied());
+      payment.resolve(Evidence.ruledOut());
     }
     payment.attempt(key -> Payment.pending("pi_1"));
     if (!byResolution) {
@@ -240,7 +240,7 @@ class RejectedOperationTest {
     payment.retry();
     payment.attempt(key -> charge("pi_2", WorkExit.ambiguous("timeout")));
     boolean isCharged = payment.details().reference().map(ledger::contains).orElse(true);
-    payment.resolve(isCharged ? Evidence.applied("pi_2") : Evidence.notApplied());
+    payment.resolve(isCharged ? Evidence.applied("pi_2") : Evidence.ruledOut());
     payment.retry();
     payment.run(work -> payment.send(work, key -> charge("pi_3", WorkExit.succeeded("pi_3"))));
 

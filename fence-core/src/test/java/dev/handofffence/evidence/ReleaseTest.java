@@ -85,7 +85,7 @@ class ReleaseTest {
   void jobWithARequestOfItsOwn_isNeverReleased() {
     shop.attempt("unanswered", Reply.PAY_THEN_TIME_OUT);
     shop.attempt("resolved", Reply.TIME_OUT);
-    shop.resolve(shop.byId("resolved"), Evidence.notApplied());
+    shop.resolve(shop.byId("resolved"), Evidence.ruledOut());
     shop.attempt("pending", Reply.ACCEPT);
     failOver();
     shop.attempt("released", Reply.PAY_THEN_TIME_OUT);

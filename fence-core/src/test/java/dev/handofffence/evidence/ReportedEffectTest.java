@@ -48,7 +48,7 @@ class ReportedEffectTest {
     shop.enqueue(ORDER);
     Consumer<Reply> resume = shop.freezeInSend(ORDER);
     shop.runLater();
-    shop.store.whileSendersSeemGone(() -> shop.resolve(shop.byId(ORDER), Evidence.notApplied()));
+    shop.store.whileSendersSeemGone(() -> shop.resolve(shop.byId(ORDER), Evidence.ruledOut()));
     shop.cancel(ORDER);
     shop.run();
     if (byWebhook) {
@@ -222,7 +222,7 @@ class ReportedEffectTest {
     if (wasLossless) {
       shop.confirmNoDataLoss();
     } else {
-      shop.resolve(shop.byId(ORDER), Evidence.notApplied());
+      shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
     }
     shop.run();
 

@@ -155,10 +155,10 @@ class RetryConsentTest {
         .containsOnly(entry(Consequence.MARKED_AS_APPLIED, 1L));
     assertThat(shop.previewResolve(job, Evidence.rejected("card_declined")).consequences())
         .containsOnly(entry(Consequence.ENDED, 1L));
-    assertThat(shop.previewResolve(job, Evidence.notApplied()).consequences())
+    assertThat(shop.previewResolve(job, Evidence.ruledOut()).consequences())
         .containsOnly(entry(ifNotApplied, 1L));
 
-    shop.resolve(job, Evidence.notApplied());
+    shop.resolve(job, Evidence.ruledOut());
     shop.runLater();
     assertThat(shop.bank.charges(ORDER)).isEqualTo(charges);
   }

@@ -116,7 +116,7 @@ final class Shop implements AutoCloseable {
   WorkReconciler<String, String> reconciler = (work, cancellation) -> lookUp(work);
 
   /** What the reconciler returns if the bank has no operation. */
-  volatile Evidence<String> ifAbsent = Evidence.notApplied();
+  volatile Evidence<String> ifAbsent = Evidence.ruledOut();
 
   /** Runs in each reconciler call, after the bank has answered. */
   volatile Runnable afterLookup = () -> {};
@@ -461,6 +461,12 @@ final class Shop implements AutoCloseable {
   private void run(WorkDefinition<String, String> executor, int maxJobs) {
     tick();
     assertThat(worker(executor).runOnce(maxJobs, TIMEOUT).stoppedBy()).isEmpty();
+  }
+
+  /** Runs a worker that claims all due jobs before any of their failures can open a circuit. */
+  void runAllAtOnce() {
+    tick();
+    worker(executor(reconciles, afterHandoff)).concurrency(32).runOnce(100, TIMEOUT);
   }
 
   /** Runs a worker whose request creates an operation, and ends with an exit of its own. */

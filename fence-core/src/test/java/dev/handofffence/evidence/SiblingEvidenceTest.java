@@ -143,7 +143,7 @@ class SiblingEvidenceTest {
     shop.enqueue(ORDER);
     Consumer<Reply> resume = shop.freezeInSend(ORDER);
     shop.runLater();
-    shop.store.whileSendersSeemGone(() -> shop.resolve(shop.byId(ORDER), Evidence.notApplied()));
+    shop.store.whileSendersSeemGone(() -> shop.resolve(shop.byId(ORDER), Evidence.ruledOut()));
     shop.beforeHandoff = () -> resume.accept(DECLINE);
     shop.runLater();
 
@@ -197,7 +197,7 @@ class SiblingEvidenceTest {
     shop.failOver();
     purge();
     assertThat(shop.effect(ORDER)).isEqualTo(UNKNOWN);
-    var resolution = shop.resolve(shop.byId(ORDER), Evidence.notApplied());
+    var resolution = shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
 
     assertThat(shop.effect(ORDER)).as("effect after %s", resolution).isEqualTo(NO);
   }
@@ -213,7 +213,7 @@ class SiblingEvidenceTest {
     if (lossless) {
       shop.store.operator().failovers().confirmNoDataLoss(1, AUDIT);
     } else {
-      shop.resolve(shop.byId(ORDER), Evidence.notApplied());
+      shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
     }
     shop.runLater();
 

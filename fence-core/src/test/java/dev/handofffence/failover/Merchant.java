@@ -216,7 +216,7 @@ final class Merchant {
       lookups.incrementAndGet();
       return ledger.stream().anyMatch(each -> each.providerKey.equals(work.providerKey()))
           ? Evidence.applied("receipt")
-          : Evidence.notApplied();
+          : Evidence.ruledOut();
     }
 
     @Override

@@ -15,6 +15,10 @@ import dev.handofffence.WorkState;
 import dev.handofffence.fixture.DatabaseClock;
 import dev.handofffence.fixture.Declarations;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandWarning;
+import dev.handofffence.operator.Consequence;
+import dev.handofffence.operator.Preview;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
@@ -25,7 +29,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what an outage does to jobs without idempotency keys, with default settings. */
 @Tag("slow")
@@ -44,13 +47,26 @@ class LongOutageTest {
   private volatile boolean isDown = true;
   private volatile boolean lookupsWork = true;
 
-  /** With 20 jobs, all fail before the circuit opens, so that only resends can probe. */
+  /** With 20 jobs, all fail before the circuit opens, so that none is left to probe. */
   @ParameterizedTest
   @CsvSource({"200, 1, true", "200, 1, false", "20, 1, true"})
   void jobsWithAReconciler_recover(int jobs, int scopes, boolean withLookups) {
     lookupsWork = withLookups;
 
-    assertThat(leftAfterOutage(jobs, scopes)).isLessThanOrEqualTo(10);
+    assertThat(leftAfterOutage(jobs, scopes)).isLessThanOrEqualTo(50);
+
+    WorkFilter waiting =
+        WorkFilter.all().contract(contract.name()).needingAttention().code("not_found");
+    AuditInfo audit = AuditInfo.reason("the bank has nothing queued").actor("anna");
+    Preview preview = flow.operator.dryRun().resolve(waiting, Evidence.ruledOut(), audit).preview();
+    assertThat(preview.consequences()).containsOnlyKeys(Consequence.SENT);
+    assertThat(CommandWarning.NOT_APPLIED.text())
+        .contains("have the provider confirm", "nothing is queued");
+    flow.operator.resolve(WorkFilter.exactly(preview.jobs()), Evidence.ruledOut(), audit);
+    runFor(Duration.ofHours(1));
+
+    assertThat(transfers).doesNotHaveDuplicates().hasSize(jobs);
+    assertThat(count(WorkState.SUCCEEDED)).isEqualTo(jobs);
   }
 
   @Tag("scale")
@@ -69,59 +85,6 @@ class LongOutageTest {
     contract = contract(MANUAL_RESOLUTION);
 
     assertThat(leftAfterOutage(200, 1)).isLessThanOrEqualTo(2 * 32 + 11);
-  }
-
-  @ParameterizedTest
-  @ValueSource(ints = {0, 5, 9})
-  void resend_isNotTheProbeWhileAnotherJobCanBe(int priority) {
-    openCircuitWithResends();
-    flow.store
-        .queue()
-        .scope("scope-0")
-        .enqueueAndCommit(contract.request("new", "").priority(priority));
-    clock.advance(Duration.ofHours(1));
-
-    run();
-
-    assertThat(requests).containsExactly("new");
-  }
-
-  @Test
-  void failedResend_delaysOtherResendsButNoNewJob() {
-    openCircuitWithResends();
-    runFor(Duration.ofMinutes(10));
-    assertThat(requests).hasSize(1);
-    assertThat(flow.waiting(contract).until()).isPresent();
-
-    isDown = false;
-    flow.store.queue().scope("scope-0").enqueueAndCommit(contract.request("new", ""));
-    run();
-    run();
-
-    assertThat(transfers).hasSize(5).startsWith("new");
-  }
-
-  @Test
-  void resendsThatTheirLookupFinds_doNotDelayEachOther() {
-    transfers.addAll(openCircuitWithResends());
-
-    step = Duration.ofSeconds(1);
-    runFor(Duration.ofSeconds(5));
-
-    assertThat(requests).isEmpty();
-    assertThat(count(WorkState.SUCCEEDED)).isEqualTo(5);
-  }
-
-  /** Returns the keys of five jobs that are ready for their resend. */
-  private List<String> openCircuitWithResends() {
-    enqueue(5, 1);
-    run();
-    clock.advance(Duration.ofMinutes(10));
-    run();
-    assertThat(count(WorkState.READY)).isEqualTo(5);
-    List<String> keys = List.copyOf(requests);
-    requests.clear();
-    return keys;
   }
 
   private int leftAfterOutage(int jobs, int scopes) {

@@ -74,7 +74,7 @@ class ApprovedCommandTest {
     createAmbiguousJob("shared");
     WorkFilter key = WorkFilter.byKey("shared");
 
-    assertThatThrownBy(() -> store.operator().resolve(key, Evidence.notApplied(), AUDIT))
+    assertThatThrownBy(() -> store.operator().resolve(key, Evidence.ruledOut(), AUDIT))
         .hasMessageContaining("DUR132");
     assertThatThrownBy(() -> store.operator().cancel(key, AUDIT)).hasMessageContaining("DUR132");
 
@@ -118,16 +118,16 @@ class ApprovedCommandTest {
     createAmbiguousJob("unchanged");
     createAmbiguousJob("changed");
     Preview preview =
-        operator.dryRun().resolve(billing.all(), Evidence.notApplied(), AUDIT).preview();
+        operator.dryRun().resolve(billing.all(), Evidence.ruledOut(), AUDIT).preview();
     assertThat(preview.counts())
         .isEqualTo(Map.of(contract.name() + " needs_attention manual_resolution", 2L));
-    operator.resolve(billing.all().key("changed"), Evidence.notApplied(), AUDIT);
+    operator.resolve(billing.all().key("changed"), Evidence.ruledOut(), AUDIT);
     operator.retry(billing.all().key("changed"), AUDIT);
     enqueue("new");
     billing.chargeAndLoseResponse(contract);
 
     CommandResult result =
-        operator.resolve(WorkFilter.exactly(preview.jobs()), Evidence.notApplied(), AUDIT);
+        operator.resolve(WorkFilter.exactly(preview.jobs()), Evidence.ruledOut(), AUDIT);
     operator.retry(billing.all(), AUDIT);
     billing.advance(ofDays(2));
     billing.charge(contract);

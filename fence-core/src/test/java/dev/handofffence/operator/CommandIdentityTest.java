@@ -73,11 +73,11 @@ class CommandIdentityTest {
         fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     AuditInfo audit = TICKET.commandId("INC-1");
     assertChangedOne(
-        fixture.operator().resolve(jobFilter(scope, work), Evidence.notApplied(), audit));
+        fixture.operator().resolve(jobFilter(scope, work), Evidence.ruledOut(), audit));
     String before = fixture.store.snapshotOf(work);
 
     assertChangedOne(
-        fixture.operator().resolve(jobFilter(scope, work), Evidence.notApplied(), audit));
+        fixture.operator().resolve(jobFilter(scope, work), Evidence.ruledOut(), audit));
 
     assertThat(fixture.store.snapshotOf(work)).isEqualTo(before);
   }
@@ -108,7 +108,7 @@ class CommandIdentityTest {
     WorkFilter filter = jobFilter(scope, work);
     AuditInfo audit = TICKET.commandId("INC-3");
     WorkOperator operator = fixture.operator();
-    assertChangedOne(operator.resolve(filter, Evidence.notApplied(), audit));
+    assertChangedOne(operator.resolve(filter, Evidence.ruledOut(), audit));
 
     assertThat(
             List.of(
@@ -147,7 +147,7 @@ class CommandIdentityTest {
   void staleRevision_isRefused() {
     UUID work = fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
     WorkFilter stale = jobFilter(scope, work).revision(fixture.revision(scope, work));
-    assertChangedOne(fixture.resolve(scope, work, Evidence.notApplied()));
+    assertChangedOne(fixture.resolve(scope, work, Evidence.ruledOut()));
     String before = fixture.store.snapshotOf(work);
 
     assertRefused(fixture.operator().retry(stale, TICKET), Problem.REVISION_CONFLICT);

@@ -72,7 +72,7 @@ class DryRunTest {
   void jobCommands_arePreviewed() {
     WorkFilter job = WorkFilter.byKey("order");
     WorkStore.of(database.owner()).rotateEpoch(AuditInfo.reason("restored").actor("olga"));
-    assertPreview(op -> op.resolve(job, Evidence.notApplied(), AUDIT).changed());
+    assertPreview(op -> op.resolve(job, Evidence.ruledOut(), AUDIT).changed());
     assertPreview(op -> op.reschedule(job, Instant.now(), AUDIT).changed());
     assertPreview(op -> op.cancel(job, AUDIT).changed());
     assertPreview(op -> op.retry(job.includingCanceled(), AUDIT).changed());

@@ -53,7 +53,7 @@ class WakeByCommandTest {
         fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     insertIdleWorker();
 
-    assertChangedOne(fixture.resolve(scope, work, Evidence.notApplied()));
+    assertChangedOne(fixture.resolve(scope, work, Evidence.ruledOut()));
 
     assertThat(fixture.store.state(work)).isEqualTo("ready");
     assertThat(notificationCount()).isEqualTo(1);

@@ -85,9 +85,7 @@ class ScheduleRestoreTest {
 
     @Override
     public Evidence<String> reconcile(Work<String, String> work, CancellationToken cancellation) {
-      return keys.contains(work.providerKey())
-          ? Evidence.applied("charged")
-          : Evidence.notApplied();
+      return keys.contains(work.providerKey()) ? Evidence.applied("charged") : Evidence.ruledOut();
     }
 
     WorkDefinition<String, String> definition() {

@@ -462,7 +462,7 @@ class ScheduleTest {
     assertThat(calls).isEmpty();
 
     if (byResolution) {
-      operator.resolve(WorkFilter.all(), Evidence.notApplied(), AUDIT);
+      operator.resolve(WorkFilter.all(), Evidence.ruledOut(), AUDIT);
       store.database.execute("UPDATE durable.dispatch SET due_at = now()");
     } else {
       operator.failovers().confirmNoDataLoss(1, AUDIT);

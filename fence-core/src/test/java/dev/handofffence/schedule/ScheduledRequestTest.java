@@ -235,7 +235,7 @@ class ScheduledRequestTest {
     assertThat(operator.list(WorkFilter.byKey(JANUARY), 1).get(0).suspendReason())
         .contains(SuspendReason.MANUAL_RESOLUTION);
 
-    operator.resolve(WorkFilter.byKey(JANUARY), Evidence.notApplied(), AUDIT);
+    operator.resolve(WorkFilter.byKey(JANUARY), Evidence.ruledOut(), AUDIT);
     store.makeDue(january().workId());
     run();
 

@@ -54,7 +54,7 @@ class TombstoneTest {
 
     fixture
         .operator()
-        .resolve(WorkFilter.byKey("order-1"), Evidence.notApplied(), AuditInfo.reason("refunded"));
+        .resolve(WorkFilter.byKey("order-1"), Evidence.ruledOut(), AuditInfo.reason("refunded"));
     purgeAfter(Duration.ofDays(2));
     assertThat(queue.find(CHARGE, "order-1").orElseThrow().isPurged()).isTrue();
   }

@@ -138,7 +138,7 @@ class ReconcilerLimitsTest {
                       maySend.await();
                       return WorkExit.ambiguous("lost");
                     },
-                    returning(Evidence.notApplied())));
+                    returning(Evidence.ruledOut())));
     work[0] = store.enqueue(contract);
     CompletableFuture<RunResult> run =
         Background.supply(() -> builder.runOnce(100, Duration.ofMinutes(5)));

@@ -83,7 +83,7 @@ class ReconcilerTest {
   @Test
   void notApplied_isRetried() {
     WorkContract<String, String> contract = newContract();
-    Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.notApplied());
+    Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.ruledOut());
     UUID work = ambiguousJob(builder, contract);
 
     RunResult result = builder.runOnce(100, Duration.ofMinutes(5));
@@ -101,7 +101,7 @@ class ReconcilerTest {
         Store.testContract(
             ProviderSafety.RECONCILE_BEFORE_RETRY,
             RetryPolicy.maxAttempts(1).backoff(Duration.ofMillis(1), Duration.ofMillis(1)));
-    Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.notApplied());
+    Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.ruledOut());
     UUID work = ambiguousJob(builder, contract);
 
     builder.runOnce(100, Duration.ofMinutes(5));
@@ -112,7 +112,7 @@ class ReconcilerTest {
   @Test
   void notApplied_completesAPendingCancellation() {
     WorkContract<String, String> contract = newContract();
-    Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.notApplied());
+    Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.ruledOut());
     UUID work = ambiguousJob(builder, contract);
     assertChangedOne(store.operator().cancel(jobFilter(Store.SCOPE, work), TICKET));
 
@@ -194,7 +194,7 @@ class ReconcilerTest {
                   store
                       .operator()
                       .resolve(jobFilter(Store.SCOPE, work[0]), Evidence.applied(null), TICKET));
-              return Evidence.notApplied();
+              return Evidence.ruledOut();
             });
     work[0] = ambiguousJob(builder, contract);
 

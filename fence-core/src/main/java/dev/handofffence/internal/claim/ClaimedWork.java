@@ -13,7 +13,6 @@ import java.util.UUID;
  *     compute the expiry time, add this duration to a {@link System#nanoTime} from before the
  *     claim. The worker then never overestimates the time left.
  * @param key the application's key for the job
- * @param isResend whether only an empty lookup permits the attempt's request
  * @param declaration what this worker has declared for the attempt
  * @param maySend false if the attempt must not start, because the declaration does not allow it to
  *     repeat an earlier request, or because evidence is waiting for the job
@@ -31,7 +30,6 @@ public record ClaimedWork(
     String key,
     Map<String, String> headers,
     boolean isOrdered,
-    boolean isResend,
     Declaration declaration,
     boolean maySend) {
 

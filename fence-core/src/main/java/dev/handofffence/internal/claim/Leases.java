@@ -196,15 +196,10 @@ public final class Leases {
   private static Map<UUID, Job> readFacts(Connection runtime, Rows claimed) throws SQLException {
     List<JobKey> keys =
         claimed.stream()
-            .filter(Leases::needsFacts)
+            .filter(Leases::isAmbiguous)
             .map(row -> JobKey.of(row.get(DISPATCH.SCOPE_KEY), row.get(DISPATCH.WORK_ID)))
             .toList();
     return AnswerSql.jobs(runtime, keys);
-  }
-
-  /** An outcome can be a lookup that has missed a request, even if the effect is "no". */
-  private static boolean needsFacts(Row claimed) {
-    return isAmbiguous(claimed) || claimed.get(DISPATCH.HAS_OUTCOME);
   }
 
   private static boolean isAmbiguous(Row claimed) {
@@ -304,8 +299,7 @@ public final class Leases {
             own.idempotencyWindow().orElse(null),
             now);
     Job job = jobs.get(row.get(DISPATCH.WORK_ID));
-    boolean maySend =
-        job == null ? !needsFacts(row) : !isAmbiguous(row) || Answer.of(job).maySend();
+    boolean maySend = job == null ? !isAmbiguous(row) : Answer.of(job).maySend();
     return new ClaimedWork(
         new Claim(
             Objects.requireNonNull(scopes.get(scopeKey)),
@@ -324,7 +318,6 @@ public final class Leases {
         row.get(WORK.IDEMPOTENCY_KEY),
         Headers.of(row.get(WORK.HEADERS)),
         row.get(ClaimSql.IS_ORDERED),
-        job != null && job.isResend(declaration),
         declaration,
         maySend && !row.get(ClaimSql.HAS_UNMATCHED));
   }

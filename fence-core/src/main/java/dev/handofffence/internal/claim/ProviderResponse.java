@@ -18,8 +18,6 @@ public record ProviderResponse(Claim claim, Kind kind, @Nullable Duration retryA
     FAILED,
     /** A send that cannot safely be repeated failed. The default circuit breaker also counts it. */
     FAILED_UNREPEATABLE,
-    /** Such a send has used up the job's resend. It counts even if the job has failed before. */
-    FAILED_RESEND,
     /** The provider requested a delay, which starts a hold and does not affect the circuit. */
     THROTTLED,
     /** The attempt failed before its send, which matters only if it was a probe. */

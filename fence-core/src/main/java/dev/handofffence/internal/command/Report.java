@@ -62,14 +62,23 @@ public record Report(Fact fact, String resultFormat) {
       throw Arguments.invalid(
           "only a reconciler can report several operations at once; report each on its own");
     }
-    Optional<String> rejection = evidence.rejectionCode();
-    Fact.Kind withoutEffect = rejection.isPresent() ? Fact.Kind.REJECTED : Fact.Kind.ABSENT;
     return Fact.reported(
-        evidence.isApplied() ? Fact.Kind.APPLIED : withoutEffect,
+        kindOf(evidence),
         source,
         reference,
-        rejection.orElse(null),
+        evidence.rejectionCode().orElse(null),
         result == null ? null : result.bytes());
+  }
+
+  private static Fact.Kind kindOf(Evidence<?> evidence) {
+    if (evidence.isApplied()) {
+      return Fact.Kind.APPLIED;
+    } else if (evidence.isPending()) {
+      return Fact.Kind.ACCEPTED;
+    } else if (evidence.rejectionCode().isPresent()) {
+      return Fact.Kind.REJECTED;
+    }
+    return evidence.isNotFound() ? Fact.Kind.NOT_FOUND : Fact.Kind.ABSENT;
   }
 
   /**

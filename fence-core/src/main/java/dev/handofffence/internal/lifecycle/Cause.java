@@ -11,11 +11,11 @@ import static java.util.Objects.requireNonNullElse;
 
 import dev.handofffence.Effect;
 import dev.handofffence.Problem;
-import dev.handofffence.operator.WorkConflict;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -94,7 +94,10 @@ public sealed interface Cause {
       if (!to.change.isRepeat) {
         // A request in flight must reach the provider before it is looked up.
         to.nextLookupAt = to.now.plus(to.job.policy().reconcileDelay());
-        to.pendingUntil = exit == Exit.PENDING ? to.now.plus(requireNonNull(delay)) : null;
+        boolean hasTimeout = to.old.is(SUSPENDED) && to.before.isOpen(reference);
+        if (exit == Exit.PENDING && !hasTimeout) {
+          to.pendingUntil = to.now.plus(requireNonNull(delay));
+        }
       }
     }
 
@@ -133,65 +136,21 @@ public sealed interface Cause {
     }
   }
 
-  /** A reconciler has found operations of the job. Each counts like a webhook. */
-  record Found(List<Fact> operations) implements Cause {
+  /**
+   * A reconciler has found operations of the job. Each counts like a webhook.
+   *
+   * @param timeouts the timeouts of the operations that are still processing, by reference
+   */
+  record Found(List<Fact> operations, Map<String, Duration> timeouts) implements Cause {
 
     @Override
     public void apply(Transition to) {
       for (Fact operation : operations) {
-        if (operation.reference() != null || (operation.isSuccess() && !to.ledger.hasSuccess())) {
-          to.add(operation);
+        if (to.add(operation) && operation.is(Fact.Kind.ACCEPTED)) {
+          Duration timeout = requireNonNull(timeouts.get(operation.reference()));
+          to.pendingUntil = earliest(to.now.plus(timeout), to.pendingUntil);
         }
       }
-    }
-  }
-
-  /**
-   * A job that finished after a resend was looked up for a second operation.
-   *
-   * @param isComplete false if the lookup failed, came too early or found an unfinished operation
-   * @param worker the declaration of the reconciler's worker; null if it is not known
-   * @param visibleFrom when every request of the job should have become visible to a lookup
-   */
-  record FollowedUp(
-      Found found, boolean isComplete, @Nullable Declaration worker, Instant visibleFrom)
-      implements Cause {
-
-    /** An operator is told if no lookup has been complete for this long. */
-    private static final Duration TIME_LIMIT = Duration.ofDays(1);
-
-    @Override
-    public void apply(Transition to) {
-      found.apply(to);
-      if (to.old.followUpAt == null) {
-        return;
-      }
-      if (Conflicts.wasAppliedTwice(to.ledger)) {
-        to.row.followUpAt = null;
-      } else if (worker != null && isComplete && sawEverything(to.ledger, worker)) {
-        to.row.followUpAt = null;
-        if (to.ledger.effect() == Effect.YES) {
-          to.add(
-              Fact.reported(Fact.Kind.NOT_FOUND, Fact.Source.RECONCILER, null, "no_duplicate", null)
-                  .foundBy(worker));
-        }
-      } else if (to.now.isBefore(visibleFrom)) {
-        to.row.followUpAt = visibleFrom;
-      } else if (reaches(to.now, visibleFrom.plus(TIME_LIMIT))) {
-        to.row.followUpAt = null;
-        to.addConflict(WorkConflict.Kind.POSSIBLE_DUPLICATE);
-      }
-    }
-
-    /** A lookup that does not name even one success can also have missed a second one. */
-    private boolean sawEverything(Ledger ledger, Declaration asked) {
-      boolean namesSuccess =
-          found.operations.stream().anyMatch(each -> each.isSuccess() && each.reference() != null);
-      return (ledger.effect() != Effect.YES || namesSuccess)
-          && ledger
-              .attempts()
-              .filter(each -> each.isOpen() || ledger.guesses.excuses(each))
-              .allMatch(each -> asked.reaches(each.declared()));
     }
   }
 

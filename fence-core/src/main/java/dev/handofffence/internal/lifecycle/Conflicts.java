@@ -48,11 +48,6 @@ final class Conflicts {
     return conflicts.found;
   }
 
-  static boolean wasAppliedTwice(Ledger ledger) {
-    Conflicts conflicts = new Conflicts(ledger);
-    return conflicts.countEffects(conflicts::isApplied) > 1;
-  }
-
   /** Whether a further operation has been accepted or applied, beside one that still stands. */
   static boolean hasNewDuplicate(Ledger earlier, Ledger later) {
     Conflicts before = new Conflicts(earlier);
@@ -92,15 +87,25 @@ final class Conflicts {
     if (effects > 1) {
       found.add(new Conflict(DUPLICATE_EFFECT, Long.toString(effects)));
     }
-    if (ledger.hasSuccess() && ledger.attempts().filter(ledger::mayHaveEffect).count() > 1) {
-      // The follow-up lookup checks the requests that preceded a resend.
-      for (Request open :
-          only(ledger.openRequests, each -> !each.isLoss() && !ledger.guesses.excuses(each))) {
+    if (ledger.hasSuccess()) {
+      for (Request open : only(ledger.openRequests, each -> !each.isLoss() && hasRival(each))) {
         if (!open.declared().allowsRepeats() || !ledger.present().reaches(open.declared())) {
           found.add(new Conflict(POSSIBLE_DUPLICATE, subject(open)));
         }
       }
     }
+  }
+
+  /**
+   * Whether a success can be that of another attempt. If lookups have missed this attempt too, the
+   * success shows that they lag, so the reconciler may have ruled out the other one wrongly.
+   */
+  private boolean hasRival(Request open) {
+    boolean doubtsReconciler = ledger.wasRuledOutByReconciler() && ledger.wasMissed(open);
+    return ledger
+        .attempts()
+        .filter(other -> !other.equals(open))
+        .anyMatch(other -> doubtsReconciler || ledger.mayHaveEffect(other));
   }
 
   private static String subject(Request attempt) {

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param revision the job's revision when the fact was added. A lookup rules out only what has a
  *     lower revision.
  * @param reference the provider's ID of the operation, if known
- * @param declaration set for an attempt's report, a loss and a reconciler's finding of no effect
+ * @param declaration set for an attempt's report, a loss and a reconciler's finding other than a
+ *     success
  * @param failover the failover that caused a loss; 0 for other facts
  */
 @SuppressWarnings("ArrayRecordComponent") // The array is never modified.
@@ -44,7 +45,7 @@ public record Fact(
     REJECTED,
     /** A lookup found no operation that had or can still have an effect. */
     ABSENT,
-    /** A lookup found nothing after the declared delay. {@link Guesses} says what follows. */
+    /** A lookup found nothing after the declared delay. That closes only losses. */
     NOT_FOUND,
     /** A failover or restore may have lost attempts. */
     LOST,
@@ -127,8 +128,8 @@ public record Fact(
   /** Whether the fact describes something that may have reached the provider. */
   boolean isRequest() {
     return switch (kind) {
-      case UNANSWERED, ACCEPTED, LOST -> true;
-      case APPLIED, REJECTED -> isOfAttempt();
+      case UNANSWERED, LOST -> true;
+      case ACCEPTED, APPLIED, REJECTED -> isOfAttempt();
       case NOT_SENT, ABSENT, NOT_FOUND, LISTED, UNLISTED -> false;
     };
   }
@@ -143,10 +144,15 @@ public record Fact(
   }
 
   /** An operator's finding covers every destination, and a reconciler's only its own. */
-  boolean rulesOut(Fact request) {
+  boolean covers(Fact request) {
     return rulesOutRequests()
         && revision > request.revision
         && (declaration == null || declaration.reaches(request.declared()));
+  }
+
+  /** The provider may still process a recorded attempt that it does not list. */
+  boolean rulesOut(Fact request) {
+    return covers(request) && (kind != Kind.NOT_FOUND || request.isLoss());
   }
 
   boolean isVerdict() {

@@ -36,8 +36,6 @@ public final class Job {
    * @param route null if the store has no record of a claim for the job's contract and scope
    * @param hasReconciler whether a worker has a reconciler for the contract; read only in a replay
    *     period
-   * @param hasLookupDelay whether the contract has a reconciler with a bounded delay, which can
-   *     permit a resend; read only if the job is ambiguous or has an outcome
    * @param hasCallback false if the contract is known to have no completion callback
    * @param awaitsCallback whether the job has a completion event
    */
@@ -48,7 +46,6 @@ public final class Job {
       boolean isPurged,
       boolean isScopeDisabled,
       boolean hasReconciler,
-      boolean hasLookupDelay,
       boolean hasCallback,
       boolean awaitsCallback) {}
 
@@ -127,7 +124,6 @@ public final class Job {
             context.isPurged(),
             context.isScopeDisabled(),
             context.hasReconciler(),
-            context.hasLookupDelay(),
             context.hasCallback(),
             context.awaitsCallback());
     return new Job(identity, assumed, row, facts);
@@ -155,35 +151,6 @@ public final class Job {
   /** Whether this operation is known to belong to an attempt that is no longer open. */
   public boolean isAccountedFor(@Nullable String reference) {
     return ledger().isAccountedFor(reference);
-  }
-
-  /** Whether the job is still leased to a claim, and no earlier request can have an effect. */
-  public boolean hasNoEffectBefore(int generation) {
-    return row.is(WorkState.LEASED)
-        && row.generation == generation
-        && ledger().effect() == Effect.NO;
-  }
-
-  /** Whether only an empty lookup permits an attempt with this declaration (protocol section 7). */
-  public boolean isResend(Declaration attempt) {
-    return ledger().guesses.isResend(attempt);
-  }
-
-  /** Whether the lookup before an attempt cannot tell a new rejection from an old one. */
-  public boolean expectsOldRejection() {
-    return ledger().guesses.expectsOldRejection();
-  }
-
-  /** Returns by when the attempts of a finished job had ended, including those of a lost retry. */
-  public Instant attemptsEndedBy(Instant finishedAt) {
-    Instant end = finishedAt;
-    for (Request loss : Fact.only(ledger().requests, Request::isLoss)) {
-      Instant noticedAt = failoverLog().noticedAt(loss.report());
-      if (noticedAt != null) {
-        end = Instants.latest(end, noticedAt.plus(policy().lease()));
-      }
-    }
-    return end;
   }
 
   Instant now() {
@@ -232,12 +199,12 @@ public final class Job {
     all.removeIf(Fact::isListing);
     List<Fact> supported = new ArrayList<>(all);
     supported.removeIf(fact -> !failoverLog().supports(fact, permits));
-    Ledger ledger = new Ledger(permits, supported, enqueued(), policy().timeout());
+    Ledger ledger = new Ledger(permits, supported, enqueued());
     if (row.effect != Effect.YES || ledger.effect() == Effect.YES) {
       return ledger;
     }
     // Finding a failover lossless does not take back a success that its loss has explained.
-    Ledger withLosses = new Ledger(permits, all, enqueued(), policy().timeout());
+    Ledger withLosses = new Ledger(permits, all, enqueued());
     return withLosses.effect() == Effect.YES ? withLosses : ledger;
   }
 

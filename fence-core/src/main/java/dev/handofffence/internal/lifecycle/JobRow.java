@@ -45,7 +45,6 @@ final class JobRow implements Cloneable {
   @Nullable Instant cancelRequestedAt;
   boolean rejected;
   @Nullable Instant finishedAt;
-  @Nullable Instant followUpAt;
   @Nullable String code;
   boolean yesReported;
 
@@ -60,7 +59,6 @@ final class JobRow implements Cloneable {
   boolean hasOutcome;
   @Nullable String reference;
   @Nullable Instant repeatUntil;
-  @Nullable Instant resendFrom;
   @Nullable Integer failoverId;
 
   /** Returns the latest failover at the job's last review, or else at its enqueue. */

@@ -62,8 +62,6 @@ final class Ledger {
   /** The lookups that have found no effect of the requests before them. */
   final List<Fact> lookups;
 
-  final Guesses guesses;
-
   private final Effect effect;
 
   /**
@@ -71,9 +69,8 @@ final class Ledger {
    *
    * @param outcomes the facts that are not stored in a permit
    * @param enqueued the declaration with which the job was enqueued
-   * @param timeout the maximum duration of an attempt
    */
-  Ledger(List<Permit> permits, List<Fact> outcomes, Declaration enqueued, Duration timeout) {
+  Ledger(List<Permit> permits, List<Fact> outcomes, Declaration enqueued) {
     this.permits = List.copyOf(permits);
     this.present = present(permits, enqueued);
     for (Permit permit : permits) {
@@ -85,9 +82,6 @@ final class Ledger {
     reports.addAll(outcomes);
     this.lookups = only(outcomes, Fact::rulesOutRequests);
     findRequests();
-    this.guesses = new Guesses(List.copyOf(requests), lookups, timeout);
-    requests.replaceAll(
-        each -> !each.isAnswered() && guesses.rulesOut(each) ? each.ruledOut() : each);
     this.openRequests = only(requests, Request::isOpen);
     findOperations();
     for (Operation operation : operations) {
@@ -111,8 +105,7 @@ final class Ledger {
     List<Request> sent = new ArrayList<>();
     for (Fact report : only(reports, Fact::isRequest)) {
       Permit permit = first(only(permits, each -> each.isSubjectOf(report)));
-      boolean isRuledOut =
-          !only(lookups, lookup -> !Guesses.isGuess(lookup) && lookup.rulesOut(report)).isEmpty();
+      boolean isRuledOut = !only(lookups, lookup -> lookup.rulesOut(report)).isEmpty();
       sent.add(new Request(report, permit, isRuledOut, null));
     }
     for (Request request : sent) {
@@ -306,10 +299,30 @@ final class Ledger {
         : open.stream().map(Operation::reference).filter(Objects::nonNull).max(naturalOrder());
   }
 
-  /** Returns the attempts that the provider has answered with an operation. */
-  List<Request> attemptsWith(@Nullable String reference) {
+  boolean isOpen(@Nullable String reference) {
+    return operations.stream()
+        .anyMatch(each -> each.isOpen() && Objects.equals(each.reference(), reference));
+  }
+
+  /** Returns the reports that show at which destination an operation is. */
+  List<Fact> sightingsOf(@Nullable String reference) {
     return only(
-        requests, request -> reference != null && reference.equals(request.report().reference()));
+        reports,
+        each ->
+            reference != null
+                && reference.equals(each.reference())
+                && (each.isRequest() || each.is(Kind.ACCEPTED)));
+  }
+
+  /** Whether the requests that can have created an operation cannot have created a second one. */
+  boolean hasOneOrigin(@Nullable String reference) {
+    return shareOneOperation(only(requests, each -> each.canHaveCreated(reference)));
+  }
+
+  private static boolean shareOneOperation(List<Request> origins) {
+    List<Declaration> declared = origins.stream().map(Request::declared).toList();
+    return declared.size() == 1
+        || declared.stream().allMatch(each -> declared.stream().allMatch(each::sharesKeyWith));
   }
 
   /**
@@ -317,8 +330,8 @@ final class Ledger {
    * rejection was known when a lookup closed the earlier requests.
    */
   boolean isAccountedFor(@Nullable String reference) {
-    List<Fact> proofs = only(lookups, lookup -> !Guesses.isGuess(lookup));
-    return !attemptsWith(reference).isEmpty()
+    List<Fact> proofs = only(lookups, lookup -> !lookup.is(Kind.NOT_FOUND));
+    return sightingsOf(reference).stream().anyMatch(Fact::isOfAttempt)
         || rejections()
             .filter(known -> reference != null && reference.equals(known.reference()))
             .anyMatch(known -> proofs.stream().anyMatch(p -> p.revision() > known.revision()));
@@ -364,10 +377,10 @@ final class Ledger {
    */
   Instant sendUntil(Duration timeout) {
     Declaration next = present;
-    for (Request request : limitingRequests()) {
+    for (Request request : openRequests) {
       next = next.withDestinationOf(request.declared());
     }
-    return sendUntil(next, timeout, limitingRequests());
+    return sendUntil(next, timeout, openRequests);
   }
 
   /**
@@ -376,26 +389,22 @@ final class Ledger {
    * claim's lease was valid.
    */
   Instant sendUntil(Duration timeout, int generation) {
-    return sendUntil(
-        present, timeout, only(limitingLastClaim(), each -> each.generation() < generation));
+    return sendUntil(present, timeout, only(openRequests, each -> each.generation() < generation));
   }
 
-  /** A worker with another destination cannot repeat the lookup that must precede the resend. */
-  private List<Request> limitingLastClaim() {
-    List<Request> limiting = limitingRequests();
-    return only(openRequests, each -> limiting.contains(each) || !present.reaches(each.declared()));
-  }
-
-  /** Returns the open requests, except those that the resend and its safe repeats may follow. */
-  private List<Request> limitingRequests() {
-    return guesses.hasResent() && !guesses.isResendOpen()
-        ? openRequests
-        : only(openRequests, each -> !guesses.excuses(each));
-  }
-
-  /** Whether lookups have missed every open request, and another empty one would change nothing. */
+  /** Whether conclusive lookups have missed every open request. */
   boolean isNotFound() {
-    return !openRequests.isEmpty() && openRequests.stream().noneMatch(guesses::awaitsLookup);
+    return !openRequests.isEmpty() && openRequests.stream().allMatch(this::wasMissed);
+  }
+
+  boolean wasMissed(Request open) {
+    return lookups.stream().anyMatch(lookup -> lookup.covers(open.report()));
+  }
+
+  /** Whether a reconciler has ruled out a recorded attempt, which it may do only once. */
+  boolean wasRuledOutByReconciler() {
+    return lookups.stream()
+        .anyMatch(each -> each.is(Kind.ABSENT) && each.source() == Source.RECONCILER);
   }
 
   private Instant sendUntil(Declaration attempt, Duration timeout, List<Request> repeated) {
@@ -415,7 +424,7 @@ final class Ledger {
   /** Whether the last worker to claim the job cannot reach the destination of an open request. */
   boolean isOpenElsewhere() {
     return openRequests.stream()
-        .filter(each -> each.declared().allowsRepeats() || guesses.excuses(each))
+        .filter(each -> each.declared().allowsRepeats())
         .anyMatch(each -> !present.reaches(each.declared()));
   }
 
@@ -431,7 +440,7 @@ final class Ledger {
   /** Returns the workers of the open attempts that have not reported back. */
   List<UUID> silentSenders() {
     return openRequests.stream()
-        .filter(request -> request.isSilent() && !guesses.missed(request))
+        .filter(request -> request.isSilent() && !wasMissed(request))
         .map(request -> Objects.requireNonNull(request.permit()).owner())
         .toList();
   }
@@ -516,6 +525,10 @@ final class Ledger {
 
   /** Whether a fact adds nothing. An operator's fact always does, because it settles a dispute. */
   boolean knows(Fact fact) {
+    if (fact.is(Kind.ACCEPTED) && !fact.isOfAttempt()) {
+      return reports.stream()
+          .anyMatch(known -> Objects.equals(known.reference(), fact.reference()));
+    }
     Stream<Fact> same =
         reports.stream()
             .filter(known -> known.kind() == fact.kind())

@@ -15,20 +15,14 @@ import org.jspecify.annotations.Nullable;
  * A reconciler's lookup that has found no effect (protocol section 7). It covers only the requests
  * with its destination, and only if it began after they could no longer arrive.
  *
- * @param answer what the lookup proves if it is conclusive, with the declaration of its worker
- * @param isProof whether the reconciler has stated that no request can still have an effect
+ * @param answer what the reconciler has answered, with the declaration of its worker
  * @param beganAt a database time before the reconciler was called
  * @param sendTimeLimit the limit that the reconciler's worker declares
  * @param delay how long a request can take to become visible to a lookup
  * @param workers the workers that have claimed the job, as seen while the job is locked
  */
 public record Lookup(
-    Fact answer,
-    boolean isProof,
-    Instant beganAt,
-    Duration sendTimeLimit,
-    LookupDelay delay,
-    List<Sender> workers) {
+    Fact answer, Instant beganAt, Duration sendTimeLimit, LookupDelay delay, List<Sender> workers) {
 
   /**
    * A worker that may have run an attempt of the job.
@@ -76,9 +70,6 @@ public record Lookup(
   /** Returns what the lookup means for a suspended job that has not changed since it began. */
   public Cause causeFor(Job job) {
     Ledger ledger = job.ledger();
-    if (isProof) {
-      return new Cause.Resolved(answer);
-    }
     for (Sender worker : workers) {
       if (mayStillSend(worker, job, ledger)) {
         return new Cause.Inconclusive(worker.id, null, null);
@@ -93,10 +84,11 @@ public record Lookup(
             .anyMatch(each -> !each.isConnected && each.wasRunningAfter(job.row.quietSince))) {
       quietSince = job.now();
     }
-    if (ledger.openOperation().isPresent() || delay.bound().isEmpty()) {
+    if (ledger.openOperation().isPresent() || (delay.bound().isEmpty() && !vouches(ledger))) {
       return new Cause.Inconclusive(null, quietSince, null);
     }
-    Instant provesFrom = latest(endOfTimeLimits(job, ledger), quietSince).plus(delay.bound().get());
+    Instant provesFrom =
+        latest(endOfTimeLimits(job, ledger), quietSince).plus(delay.bound().orElse(Duration.ZERO));
     return beganAt.isBefore(provesFrom)
         ? new Cause.Inconclusive(null, quietSince, provesFrom)
         : conclusion(ledger, quietSince);
@@ -108,32 +100,39 @@ public record Lookup(
    */
   public boolean isElsewhere(Job job) {
     Ledger ledger = job.ledger();
-    return reachesNone(ledger.attemptsWith(answer.reference()))
-        || reachesNone(
-            ledger.openOperation().map(ledger::attemptsWith).orElse(ledger.openRequests));
+    List<Fact> open = ledger.openRequests.stream().map(Request::report).toList();
+    return reachesNone(ledger.sightingsOf(answer.reference()))
+        || reachesNone(ledger.openOperation().map(ledger::sightingsOf).orElse(open));
   }
 
-  private boolean reachesNone(List<Request> requests) {
-    return !requests.isEmpty()
-        && requests.stream().noneMatch(request -> answer.declared().reaches(request.declared()));
+  private boolean reachesNone(List<Fact> reports) {
+    return !reports.isEmpty() && reports.stream().noneMatch(this::reaches);
   }
 
-  /**
-   * The rejection of an earlier attempt's operation is no answer to the open requests. After an
-   * unanswered resend, a rejection can be that of either request, so it answers neither.
-   */
+  private boolean reaches(Fact report) {
+    return answer.declared().reaches(report.declared());
+  }
+
+  /** A reconciler that is wrong about this must not cause more than one further request. */
+  private boolean vouches(Ledger ledger) {
+    return answer.is(Fact.Kind.ABSENT) && !ledger.wasRuledOutByReconciler();
+  }
+
+  /** An answer that may not close the recorded attempts counts as "not found". */
   private Cause conclusion(Ledger ledger, @Nullable Instant quietSince) {
-    if (answer.isRejection()
+    List<Request> open = Fact.only(ledger.openRequests, each -> reaches(each.report()));
+    boolean hasAttempt = !open.stream().allMatch(Request::isLoss);
+    if (vouches(ledger) && hasAttempt) {
+      return new Cause.Resolved(answer);
+    } else if (answer.isRejection()
         && !ledger.isAccountedFor(answer.reference())
-        && !ledger.guesses.isResendOpen()) {
+        && (!hasAttempt || ledger.hasOneOrigin(answer.reference()))) {
       return new Cause.Resolved(answer.about(null));
-    } else if (ledger.openRequests.stream()
-        .filter(open -> answer.declared().reaches(open.declared()))
-        .noneMatch(ledger.guesses::awaitsLookup)) {
+    } else if (open.stream().allMatch(ledger::wasMissed)) {
       return new Cause.Inconclusive(null, quietSince, null);
     }
-    Fact guess = Fact.reported(Fact.Kind.NOT_FOUND, answer.source(), null, null, null);
-    return new Cause.Resolved(guess.foundBy(answer.declared()));
+    Fact notFound = Fact.reported(Fact.Kind.NOT_FOUND, answer.source(), null, null, null);
+    return new Cause.Resolved(notFound.foundBy(answer.declared()));
   }
 
   private static boolean mayStillSend(Sender worker, Job job, Ledger ledger) {

@@ -107,7 +107,8 @@ record NextAttempt(
   /** Returns the attempt that the job is already waiting for. */
   static NextAttempt unchanged(Job job) {
     JobRow row = job.row;
-    Instant dueAt = row.is(WorkState.READY) ? row.dueAt : latest(row.dueAt, row.notBefore);
+    // The due time of a pending job is its timeout, which delays no attempt.
+ Instant dueAt = row.is(WorkState.READY) ? row.dueAt : latest(earliest(row.dueAt, job.now()), row.notBefore);
     return new NextAttempt(true, latest(job.now(), dueAt), dueAt, row.attempt, row.retryUntil);
   }
 

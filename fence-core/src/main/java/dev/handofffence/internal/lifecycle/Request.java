@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param report the loss, or the attempt's last word
  * @param permit null for a loss, and for an attempt whose permit the store does not have
- * @param isRuledOut whether a later lookup at the request's destination has found no effect
+ * @param isRuledOut whether a later lookup at the request's destination has ruled out an effect
  * @param answeredBy a later attempt with the same live key that got an answer. If this request had
  *     created an operation, the provider would have answered with that operation.
  */
@@ -64,8 +64,9 @@ record Request(
     return !isAnswered() && !isRuledOut && answeredBy == null;
   }
 
-  Request ruledOut() {
-    return new Request(report, permit, true, answeredBy);
+  /** An attempt that names a reference has created no other operation. Null stands for any. */
+  boolean canHaveCreated(@Nullable String operation) {
+    return operation == null || report.reference() == null || operation.equals(report.reference());
   }
 
   /** Whether the claim was ended for the attempt, and its worker has not reported since. */

@@ -5,14 +5,10 @@ import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
 
-import dev.handofffence.Effect;
-import dev.handofffence.LookupDelay;
 import dev.handofffence.WorkState;
-import dev.handofffence.internal.lifecycle.Job;
 import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Headers;
 import dev.handofffence.internal.sql.Row;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
@@ -87,29 +83,6 @@ public final class AmbiguousWork {
 
   public WorkState state() {
     return Enums.of(WorkState.class, row.get(ReconciliationSql.STATE));
-  }
-
-  public Effect effect() {
-    return Enums.of(Effect.class, row.get(DISPATCH.EFFECT));
-  }
-
-  /** Whether the job has finished after a resend, and is looked up for a second operation. */
-  public boolean isFollowUp() {
-    return state().isTerminal();
-  }
-
-  /** Returns when every request of a finished job should have become visible. */
-  Instant visibleFrom(Job job, LookupDelay delay) {
-    return after(job.attemptsEndedBy(row.get(WORK.FINISHED_AT)), delay);
-  }
-
-  private static Instant after(Instant time, LookupDelay delay) {
-    return time.plus(delay.bound().orElse(Duration.ZERO));
-  }
-
-  /** Only workers know the lookup delay, so a follow-up can become due too early. */
-  public boolean isEarly(LookupDelay delay) {
-    return isFollowUp() && claimedAt().isBefore(after(row.get(WORK.FINISHED_AT), delay));
   }
 
   /** Returns until when the lookup counts against concurrency limits, if it does. */

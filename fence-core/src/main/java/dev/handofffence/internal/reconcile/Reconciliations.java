@@ -23,7 +23,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * Polls for and claims jobs that are due for reconciliation (a call of their reconciler). Such a
@@ -135,8 +134,7 @@ public final class Reconciliations {
       double seconds = Math.min(MAX_DELAY_SECONDS, wait.get(ADMIT_LOOKUP.WAIT_SECONDS));
       delays.put(new Delayed(due.contractKey(), scope), System.nanoTime() + (long) (seconds * 1e9));
     }
-    return Stream.of(ReconciliationSql.CLAIMED_WORK, ReconciliationSql.CLAIMED_FOLLOW_UP)
-        .flatMap(claim -> results.of(claim).stream())
+    return results.of(ReconciliationSql.CLAIMED_WORK).stream()
         .map(row -> new AmbiguousWork(due.workId(), row))
         .findAny();
   }

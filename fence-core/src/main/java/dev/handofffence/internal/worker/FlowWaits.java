@@ -96,7 +96,7 @@ final class FlowWaits {
   /** Reacts to a provider's response before the store has recorded it. */
   void observe(long contractKey, ProviderResponse response, long now) {
     switch (response.kind()) {
-      case FAILED_UNREPEATABLE, FAILED_RESEND -> {
+      case FAILED_UNREPEATABLE -> {
         unrecorded.put(response.claim(), new Failure(contractKey, now));
         failedAt.put(contractKey, now);
         restrict(contractKey, now);

@@ -72,8 +72,7 @@ final class Invoker {
     RunningWork<P, R> work = prepare(attempt, registration);
     if (work != null && attempt.token().isCanceled()) {
       attempt.setOutcome(Exit.CLAIM_RELEASED, "stopped_before_start");
-    } else if (work != null
-        && (!attempt.work().isResend() || ResendLookup.permits(registration, work))) {
+    } else if (work != null) {
       callExecutor(attempt, registration, work);
     }
     attempt
@@ -258,7 +257,7 @@ final class Invoker {
    * Whether the attempt's token was canceled while the lease was valid, for example by a shutdown.
    * Unlike a timeout, this does not count toward the attempt limit.
    */
-  static boolean wasStopped(Attempt attempt) {
+  private static boolean wasStopped(Attempt attempt) {
     return attempt.token().isCanceled() && !attempt.leaseToken().isCanceled();
   }
 

@@ -42,7 +42,6 @@ public final class ClaimedWorkFixture {
         "key",
         Map.of(),
         /* isOrdered= */ false,
-        false,
         Declaration.of(null, ProviderSafety.PROVIDER_KEYED, Duration.ofHours(24), Instant.now()),
         /* maySend= */ true);
   }

@@ -132,7 +132,7 @@ class FastPathTest {
     if (earlier != null) {
       worker.finish(worker.claim(work), earlier);
       if (past == Past.RULED_OUT) {
-        store.operator().resolve(job, Evidence.notApplied(), AUDIT);
+        store.operator().resolve(job, Evidence.ruledOut(), AUDIT);
       }
       if (!store.state(work).equals("ready")) {
         store.operator().retry(job.includingRejected(), AUDIT);

@@ -119,10 +119,10 @@ class CommandLeaseTest {
     var contract =
         OperatorFixture.testContract(ProviderSafety.RECONCILE_BEFORE_RETRY, Store.LONG_BACKOFF);
     AmbiguousWork claimed = fixture.claimForReconciliation(scope, work);
-    assertChangedOne(fixture.reconcile(claimed, contract, Evidence.notApplied()));
+    assertChangedOne(fixture.reconcile(claimed, contract, Evidence.ruledOut()));
     String before = fixture.store.snapshotOf(work);
 
-    assertThat(fixture.reconcile(claimed, contract, Evidence.notApplied()).refused()).isEmpty();
+    assertThat(fixture.reconcile(claimed, contract, Evidence.ruledOut()).refused()).isEmpty();
     assertThat(fixture.reconcile(claimed, contract, Evidence.rejected("declined")).changed())
         .isZero();
 

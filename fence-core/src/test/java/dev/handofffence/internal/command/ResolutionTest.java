@@ -132,7 +132,7 @@ class ResolutionTest {
   void notApplied_retriesUnlessResolutionIsManual(ProviderSafety safety, String state) {
     UUID work = ambiguousJob(safety);
 
-    assertChangedOne(submitEvidence("resolve", work, Evidence.notApplied()));
+    assertChangedOne(submitEvidence("resolve", work, Evidence.ruledOut()));
 
     assertThat(fixture.store.state(work)).isEqualTo(state);
     assertThat(fixture.store.permits(work)).isEqualTo("no_effect");
@@ -142,7 +142,7 @@ class ResolutionTest {
   @Test
   void retryAfterEvidence_hasTheNextAttemptNumber() {
     UUID work = ambiguousJob(ProviderSafety.RECONCILE_BEFORE_RETRY);
-    assertChangedOne(submitEvidence("reconcile", work, Evidence.notApplied()));
+    assertChangedOne(submitEvidence("reconcile", work, Evidence.ruledOut()));
 
     assertThat(fixture.lease(scope, work).attempt()).isEqualTo(2);
 
@@ -153,7 +153,7 @@ class ResolutionTest {
   void manualResolution_isRetriedOnlyByAnOperator() {
     UUID work = ambiguousJob(ProviderSafety.MANUAL_RESOLUTION);
     OperatorCommands.assertRefused(fixture.retry(scope, work), Problem.EVIDENCE_REQUIRED);
-    assertChangedOne(submitEvidence("resolve", work, Evidence.notApplied()));
+    assertChangedOne(submitEvidence("resolve", work, Evidence.ruledOut()));
 
     assertChangedOne(fixture.retry(scope, work));
 
@@ -165,7 +165,7 @@ class ResolutionTest {
   void notApplied_failsIfAttemptsAreExhausted() {
     UUID work = ambiguousJob(ProviderSafety.PROVIDER_KEYED);
 
-    assertChangedOne(submitEvidence("reconcile", work, Evidence.notApplied()));
+    assertChangedOne(submitEvidence("reconcile", work, Evidence.ruledOut()));
 
     assertThat(fixture.store.state(work)).isEqualTo("failed");
     assertThat(fixture.store.permits(work)).isEqualTo("no_effect");
@@ -177,7 +177,7 @@ class ResolutionTest {
     assertChangedOne(fixture.cancel(scope, work));
     OperatorCommands.assertRefused(fixture.retry(scope, work), Problem.CANCELLATION_REQUESTED);
 
-    assertChangedOne(submitEvidence("reconcile", work, Evidence.notApplied()));
+    assertChangedOne(submitEvidence("reconcile", work, Evidence.ruledOut()));
 
     assertThat(fixture.store.state(work)).isEqualTo("canceled");
   }
@@ -196,7 +196,7 @@ class ResolutionTest {
     assertThat(fixture.store.state(work)).isEqualTo("suspended/ambiguous_outcome");
 
     assertChangedOne(
-        submitEvidence("resolve", work, applied ? Evidence.applied(null) : Evidence.notApplied()));
+        submitEvidence("resolve", work, applied ? Evidence.applied(null) : Evidence.ruledOut()));
 
     assertThat(fixture.store.permits(work)).isEqualTo(permits);
     assertThat(fixture.store.state(work)).isEqualTo(state);
@@ -216,10 +216,10 @@ class ResolutionTest {
   @Test
   void unambiguousJob_refusesEvidence() {
     UUID work = ambiguousJob(ProviderSafety.MANUAL_RESOLUTION);
-    assertChangedOne(fixture.resolve(scope, work, Evidence.notApplied()));
+    assertChangedOne(fixture.resolve(scope, work, Evidence.ruledOut()));
 
     assertRefused("resolve", work, Evidence.applied(null), Problem.NOT_AMBIGUOUS);
-    assertRefused("reconcile", work, Evidence.notApplied(), Problem.NOT_AMBIGUOUS);
+    assertRefused("reconcile", work, Evidence.ruledOut(), Problem.NOT_AMBIGUOUS);
   }
 
   @ParameterizedTest
@@ -228,7 +228,7 @@ class ResolutionTest {
     UUID work = fixture.jobAt(stage, scope, ProviderSafety.IDEMPOTENT);
 
     assertRefused("resolve", work, Evidence.applied(null), Problem.TRANSITION_REJECTED);
-    assertRefused("reconcile", work, Evidence.notApplied(), Problem.TRANSITION_REJECTED);
+    assertRefused("reconcile", work, Evidence.ruledOut(), Problem.TRANSITION_REJECTED);
   }
 
   @ParameterizedTest

@@ -271,7 +271,7 @@ class ArrivalOrderTest {
 
     @Override
     public Answer answer() {
-      Ledger ledger = new Ledger(permits, outcomes, declared, MemoryJob.TIMEOUT);
+      Ledger ledger = new Ledger(permits, outcomes, declared);
       return new Answer(ledger.effect(), ledger.openOperation());
     }
   }

@@ -4,7 +4,6 @@ import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
 import static dev.handofffence.internal.lifecycle.Fact.Source.APPLICATION;
 import static dev.handofffence.internal.lifecycle.Fact.Source.RECONCILER;
-import static java.util.Objects.requireNonNull;
 
 import dev.handofffence.LookupDelay;
 import dev.handofffence.ProviderSafety;
@@ -15,13 +14,14 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One job's random life with a {@link LaggingProvider}. It stands in for the worker, so its lookups
- * must apply the same causes as {@code ResendLookup} and {@code ReconciliationWriter}.
+ * must apply the same causes as {@code ReconciliationWriter}.
  */
 final class LaggingHistory {
   private static final Duration LOOKUP_DELAY = Duration.ofMinutes(5);
@@ -115,13 +115,6 @@ final class LaggingHistory {
     for (int i = 0; i < lost; i++) {
       Commit last = commits.remove(commits.size() - 1);
       last.created.forEach(each -> each.wasRequestLost = true);
-      JobRow before = commits.get(commits.size() - 1).job.row();
-      if (before.is(WorkState.LEASED) && !last.job.row().is(WorkState.LEASED)) {
-        commits.stream()
-            .filter(each -> each.job.row().generation == before.generation)
-            .flatMap(each -> each.created.stream())
-            .forEach(each -> each.wasOutcomeLost = true);
-      }
     }
     job = job.after(Duration.ofSeconds(1)).failOverTo(commits.get(commits.size() - 1).job);
     note("failover");
@@ -156,8 +149,6 @@ final class LaggingHistory {
     } else if (row().is(WorkState.SUSPENDED) && Instants.reaches(now(), row().reconcileAt)) {
       reconcile();
       note("reconciled");
-    } else if (row().state.isTerminal() && Instants.reaches(now(), row().followUpAt)) {
-      followUp();
     }
   }
 
@@ -167,7 +158,7 @@ final class LaggingHistory {
     commits.add(new Commit(job, List.of(), created));
     if (!now().isBefore(job.job().ledger().sendUntil(MemoryJob.TIMEOUT, row().generation))) {
       end(Exit.CLAIM_RELEASED);
-    } else if (!job.job().isResend(declaration()) || lookupPermitsResend()) {
+    } else {
       job = job.handOff();
       commits.add(new Commit(job, List.of(), List.of()));
       int known = provider.payments.size();
@@ -196,57 +187,29 @@ final class LaggingHistory {
         : job.report(generation, timeout, null);
   }
 
-  private boolean lookupPermitsResend() {
-    List<Fact> found = search();
-    boolean isApplied = found.stream().anyMatch(Fact::isSuccess);
-    if (found.isEmpty() || (!isApplied && job.job().expectsOldRejection())) {
-      return true;
-    }
-    Optional<Fact> rejection = firstUnaccounted(found);
-    apply(new Cause.Found(found));
-    if (isApplied) {
-      end(Exit.CLAIM_RELEASED);
-    } else if (rejection.isPresent()) {
-      if (job.job().hasNoEffectBefore(row().generation)) {
-        apply(new Cause.Reported(rejection.get().about(null).foundBy(declaration())));
-      }
-      end(Exit.NO_EFFECT);
-    }
-    return row().is(WorkState.LEASED);
-  }
-
   private void reconcile() {
     List<Fact> found = search();
     if (found.stream().anyMatch(Fact::isSuccess)) {
-      apply(found.size() > 1 ? new Cause.Found(found) : new Cause.Resolved(found.get(0)));
+      apply(found.size() > 1 ? new Cause.Found(found, Map.of()) : new Cause.Resolved(found.get(0)));
       return;
     }
-    Fact nothing = Fact.reported(Fact.Kind.ABSENT, RECONCILER, null, null, null);
+    Fact nothing = Fact.reported(Fact.Kind.NOT_FOUND, RECONCILER, null, null, null);
     Fact answer = firstUnaccounted(found).orElse(found.isEmpty() ? nothing : found.get(0));
     if (answer.reference() != null) {
-      apply(new Cause.Found(found.stream().map(each -> each.foundBy(declaration())).toList()));
+      apply(
+          new Cause.Found(
+              found.stream().map(each -> each.foundBy(declaration())).toList(), Map.of()));
     }
     if (!row().state.isTerminal()) {
       var delay = LookupDelay.atMost(LOOKUP_DELAY);
       var lookup =
-          new Lookup(
-              answer.foundBy(declaration()), false, now(), MemoryJob.LEASE, delay, List.of());
+          new Lookup(answer.foundBy(declaration()), now(), MemoryJob.LEASE, delay, List.of());
       apply(lookup.causeFor(job.job()));
     }
   }
 
-  private void followUp() {
-    Instant visibleFrom =
-        job.job().attemptsEndedBy(requireNonNull(row().finishedAt)).plus(LOOKUP_DELAY);
-    if (!now().isBefore(visibleFrom)) {
-      command(
-          "follow-up",
-          new Cause.FollowedUp(new Cause.Found(search()), true, declaration(), visibleFrom));
-    }
-  }
-
   private List<Fact> search() {
-    List<Payment> found = provider.search(row().state.isTerminal());
+    List<Payment> found = provider.search();
     log.add("lookup " + found);
     return found.stream()
         .map(each -> fact(each, RECONCILER, each.isPaid || lookupsNameDeclines ? each.id : null))

@@ -1,7 +1,6 @@
 package dev.handofffence.internal.lifecycle;
 
 import static dev.handofffence.operator.WorkConflict.Kind.DUPLICATE_EFFECT;
-import static dev.handofffence.operator.WorkConflict.Kind.POSSIBLE_DUPLICATE;
 import static java.util.Comparator.comparingInt;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -17,9 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Searches for a second charge that nobody is told about. The provider's records judge each
- * history, with the exceptions in docs/guarantees.md. Set {@code lagging.histories} for a longer
- * search.
+ * Searches for a second charge or a false "no". The provider's records judge each history, with the
+ * exceptions in docs/guarantees.md. Set {@code lagging.histories} for a longer search.
  */
 @ExtendWith(Seed.class)
 class LaggingLookupTest {
@@ -27,18 +25,15 @@ class LaggingLookupTest {
   private static final int MAX_EXAMPLES = 3;
 
   private enum Verdict {
-    NO_SECOND_CHARGE,
+    CORRECT,
+    REQUEST_LOST,
     FALSE_DUPLICATE,
-    REPORTED,
-    WAITS_FOR_A_PERSON,
-    FIRST_REQUEST_LOST,
-    FIRST_OUTCOME_LOST,
-    MISSED_BY_THE_FOLLOW_UP,
-    UNREPORTED
+    FALSE_NO,
+    SECOND_CHARGE
   }
 
   @Test
-  void secondCharge_isReportedOnceTheProviderHasCaughtUp() {
+  void recordedCharge_isNeverRepeatedOrDenied() {
     Map<Verdict, Integer> counts = new EnumMap<>(Verdict.class);
     List<String> examples = new ArrayList<>();
     for (int i = 0; i < HISTORIES; i++) {
@@ -47,7 +42,7 @@ class LaggingLookupTest {
       List<Long> steps = random.longs(random.nextInt(8, 60)).boxed().toList();
       Verdict verdict = judge(new LaggingHistory(seed, steps));
       counts.merge(verdict, 1, Integer::sum);
-      boolean isWrong = verdict == Verdict.UNREPORTED || verdict == Verdict.FALSE_DUPLICATE;
+      boolean isWrong = verdict != Verdict.CORRECT && verdict != Verdict.REQUEST_LOST;
       if (isWrong && examples.size() < MAX_EXAMPLES) {
         examples.add(
             verdict
@@ -59,33 +54,23 @@ class LaggingLookupTest {
     }
     examples.sort(comparingInt(String::length));
     assertThat(examples).as("%s", counts).isEmpty();
-    assertThat(counts.getOrDefault(Verdict.REPORTED, 0)).isGreaterThan(HISTORIES / 50);
+    assertThat(counts).containsKey(Verdict.REQUEST_LOST);
   }
 
   private static Verdict judge(LaggingHistory history) {
     List<Payment> charges = history.provider.charges();
-    if (charges.size() < 2) {
+    if (history.row().effect == Effect.NO
+        && charges.stream().anyMatch(each -> !each.wasRequestLost)) {
+      return Verdict.FALSE_NO;
+    } else if (charges.size() < 2) {
       // Without references, two successes of one charge can look like two charges.
       return history.attemptsNamePayments && history.has(DUPLICATE_EFFECT)
           ? Verdict.FALSE_DUPLICATE
-          : Verdict.NO_SECOND_CHARGE;
-    } else if (history.has(DUPLICATE_EFFECT) || history.has(POSSIBLE_DUPLICATE)) {
-      return Verdict.REPORTED;
-    } else if (history.row().effect == Effect.UNKNOWN) {
-      return Verdict.WAITS_FOR_A_PERSON;
-    } else if (charges.stream().limit(charges.size() - 1L).allMatch(each -> each.wasRequestLost)) {
-      return Verdict.FIRST_REQUEST_LOST;
-    } else if (wasOutcomeLostWithTheResend(charges)) {
-      return Verdict.FIRST_OUTCOME_LOST;
-    } else if (charges.stream().filter(each -> !each.wasMissedByFollowUp).count() < 2) {
-      return Verdict.MISSED_BY_THE_FOLLOW_UP;
+          : Verdict.CORRECT;
     }
-    return Verdict.UNREPORTED;
-  }
-
-  private static boolean wasOutcomeLostWithTheResend(List<Payment> charges) {
-    List<Payment> onRecord = charges.stream().filter(each -> !each.wasRequestLost).toList();
-    return onRecord.size() == 1 && onRecord.get(0).wasOutcomeLost;
+    return charges.stream().limit(charges.size() - 1L).allMatch(each -> each.wasRequestLost)
+        ? Verdict.REQUEST_LOST
+        : Verdict.SECOND_CHARGE;
   }
 
   /** Leaves out the steps that the verdict does not depend on. */

@@ -20,12 +20,6 @@ final class LaggingProvider {
     /** Whether a failover has lost the claim of the request that created the payment. */
     boolean wasRequestLost;
 
-    /** Whether a failover has lost how that claim ended. */
-    boolean wasOutcomeLost;
-
-    /** Whether the search for a finished job has missed the payment, after a second charge. */
-    boolean wasMissedByFollowUp;
-
     private Payment(String id, boolean isPaid, Instant keyExpiresAt) {
       this.id = id;
       this.isPaid = isPaid;
@@ -53,10 +47,7 @@ final class LaggingProvider {
     return payment;
   }
 
-  List<Payment> search(boolean isFollowUp) {
-    if (isFollowUp && charges().size() > 1) {
-      charges().forEach(each -> each.wasMissedByFollowUp |= !each.isVisible);
-    }
+  List<Payment> search() {
     return payments.stream().filter(each -> each.isVisible).toList();
   }
 

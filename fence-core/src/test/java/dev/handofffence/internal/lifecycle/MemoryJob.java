@@ -2,7 +2,6 @@ package dev.handofffence.internal.lifecycle;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.handofffence.Effect;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.PermitState;
@@ -161,9 +160,8 @@ record MemoryJob(Job job) {
     return standby.in(job.now(), new FailoverLog(id, concat(old.failovers(), List.of(failover))));
   }
 
-  /** Reads the job for its next step. Like the store, this has no delay for a finished job. */
+  /** Reads the job for its next step. */
   MemoryJob readWith(Job.Route route) {
-    boolean hasLookupDelay = !job.isFinished() && (row().hasOutcome || row().effect != Effect.NO);
     var context =
         new Job.Context(
             job.now(),
@@ -172,7 +170,6 @@ record MemoryJob(Job job) {
             false,
             job.context.isScopeDisabled(),
             true,
-            hasLookupDelay,
             true,
             false);
     return new MemoryJob(new Job(job.identity, context, row(), job.facts));
@@ -249,7 +246,7 @@ record MemoryJob(Job job) {
 
   private static Job.Context context(
       Instant now, FailoverLog failoverLog, boolean isScopeDisabled) {
-    return new Job.Context(now, failoverLog, null, false, isScopeDisabled, true, true, true, false);
+    return new Job.Context(now, failoverLog, null, false, isScopeDisabled, true, true, false);
   }
 
   static <T> List<T> concat(List<T> first, List<T> second) {

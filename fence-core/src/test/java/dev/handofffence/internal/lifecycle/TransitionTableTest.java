@@ -126,7 +126,6 @@ class TransitionTableTest {
         .on("Webhook: applied", job -> webhook(APPLIED));
     new Situation("Succeeded", job -> handedOff(job).end(Exit.SUCCEEDED, OPERATION))
         .on("Webhook: rejected", job -> webhook(REJECTED))
-        .on("Follow-up lookup", job -> new Cause.FollowedUp(found(), true, null, job.job().now()))
         .on(
             "Correct: not applied",
             job -> new Cause.Corrected(evidence(ABSENT, Fact.Source.OPERATOR, null)));
@@ -144,7 +143,7 @@ class TransitionTableTest {
   }
 
   private static Cause.Found found() {
-    return new Cause.Found(List.of(evidence(APPLIED, Fact.Source.RECONCILER, OPERATION)));
+    return new Cause.Found(List.of(evidence(APPLIED, Fact.Source.RECONCILER, OPERATION)), Map.of());
   }
 
   /** A job to which causes are applied, each on its own. */

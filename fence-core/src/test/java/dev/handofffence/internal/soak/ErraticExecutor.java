@@ -187,7 +187,7 @@ record ErraticExecutor(
     if (provider.hasEffect(work)) {
       return Evidence.applied("receipt");
     }
-    return isHandedOff(work) ? Evidence.unknown() : Evidence.notApplied();
+    return isHandedOff(work) ? Evidence.unknown() : Evidence.ruledOut();
   }
 
   private boolean isHandedOff(Work<String, String> work) throws SQLException {

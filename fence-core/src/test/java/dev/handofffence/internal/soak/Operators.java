@@ -67,7 +67,7 @@ final class Operators {
           work, (filter, audit) -> operator.resolve(filter, Evidence.applied("receipt"), audit));
     } else if (!canBeSent(work)) {
       return applyCommand(
-              work, (filter, audit) -> operator.resolve(filter, Evidence.notApplied(), audit))
+              work, (filter, audit) -> operator.resolve(filter, Evidence.ruledOut(), audit))
           || retryOrCancel(operator, work);
     }
     return isRepeatable(work) && applyCommand(work, operator::retry);

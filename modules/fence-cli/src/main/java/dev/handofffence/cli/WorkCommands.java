@@ -471,7 +471,7 @@ final class WorkCommands {
       if (outcome.rejectionCode != null) {
         return Evidence.rejected(outcome.rejectionCode);
       }
-      return outcome.isApplied ? Evidence.applied(result) : Evidence.notApplied();
+      return outcome.isApplied ? Evidence.applied(result) : Evidence.ruledOut();
     }
   }
 

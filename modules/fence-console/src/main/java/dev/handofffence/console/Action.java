@@ -73,7 +73,7 @@ enum Action {
       case RETRY -> operator.retry(input.withRetryOptions(filter), audit);
       case RESCHEDULE -> operator.reschedule(filter, parseTime(input.runAt()).orElseThrow(), audit);
       case APPLIED -> operator.resolve(filter, input.applied(), audit);
-      case NOT_APPLIED -> operator.resolve(filter, Evidence.notApplied(), audit);
+      case NOT_APPLIED -> operator.resolve(filter, Evidence.ruledOut(), audit);
       case REJECTED -> operator.resolve(filter, input.rejected(), audit);
       case CANCEL -> operator.cancel(filter, audit);
     };

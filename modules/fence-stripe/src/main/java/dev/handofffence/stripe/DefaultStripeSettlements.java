@@ -113,7 +113,7 @@ record DefaultStripeSettlements(WorkOperator operator, JobTypes types, @Nullable
             ? Operation.of(stripe.v1().refunds().retrieve(id, options))
             : Operation.of(stripe.v1().paymentIntents().retrieve(id, options));
     return operation.outcomes(kind, Charges.of(stripe, id, options)).stream()
-        .filter(outcome -> !outcome.isUnknown())
+        .filter(outcome -> !outcome.isPending())
         .map(
             outcome ->
                 outcome

@@ -115,7 +115,8 @@ record Operation(String id, String status, @Nullable String failure, Map<String,
     if (kind == Kind.PAYMENT && evidence.isApplied() && charges.isDisputedDebit()) {
       return List.of(evidence, Evidence.<String>rejected("disputed").reference(id));
     }
-    return List.of(evidence.isUnknown() ? evidence : evidence.reference(id));
+    return List.of(
+        evidence.isUnknown() ? Evidence.pending(id, timeToWait()) : evidence.reference(id));
   }
 
   /** Returns the exit of the attempt whose request got this answer. */
@@ -141,7 +142,8 @@ record Operation(String id, String status, @Nullable String failure, Map<String,
     return Duration.ofDays(
         switch (status) {
           case "processing", "pending" -> 21;
-          case "requires_action", "requires_capture", NEEDS_METHOD -> 30;
+          case "requires_action", "requires_capture" -> 30;
+          case NEEDS_METHOD -> failure == null ? 1 : 30;
           default -> 1;
         });
   }

@@ -127,7 +127,7 @@ class PaymentLifeTest extends StripeFixture {
     assertThat(job(CHARGE).effect()).isEqualTo(UNKNOWN);
 
     stripe.update("pi_1", "succeeded");
-    waitHours(3);
+    waitHours(24);
     assertJob(CHARGE, SUCCEEDED, YES);
   }
 
@@ -204,7 +204,7 @@ class PaymentLifeTest extends StripeFixture {
   }
 
   @Test
-  void captureThatNeverArrived_isRuledOutAndSentAgain() {
+  void captureThatNeverArrived_isSentAgainAfterADecision(DataSource database) {
     worker.register(
         define(
             CAPTURE,
@@ -214,6 +214,7 @@ class PaymentLifeTest extends StripeFixture {
     stripe.failNext(400, "idempotency_error", null);
     attempt(CAPTURE, "pi_1");
     waitHours(3);
+    ruleOut(CAPTURE, database);
     assertJob(CAPTURE, SUCCEEDED, YES);
     assertThat(stripe.payments().get(0).amount()).isEqualTo(500);
   }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.stripe.param.PaymentIntentCreateParams;
 import com.stripe.param.RefundCreateParams;
 import dev.handofffence.Effect;
+import dev.handofffence.Evidence;
 import dev.handofffence.ProviderAdapter;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.Work;
@@ -13,6 +14,9 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.test.FakeStripe;
 import dev.handofffence.test.FenceTest;
 import dev.handofffence.test.TestWorker;
@@ -22,6 +26,7 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import javax.sql.DataSource;
 import okhttp3.OkHttpClient;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -150,6 +155,17 @@ abstract class StripeFixture {
 
   void assertJob(WorkContract<String, String> contract, WorkState state, Effect effect) {
     assertThat(job(contract)).extracting(Work::state, Work::effect).containsExactly(state, effect);
+  }
+
+  /** Resolves a job that the lookups have not found as not applied. */
+  void ruleOut(WorkContract<String, String> contract, DataSource database) {
+    assertThat(job(contract).code()).contains("not_found");
+    WorkOperator.of(database)
+        .resolve(
+            WorkFilter.byId(job(contract).workId()),
+            Evidence.ruledOut(),
+            AuditInfo.reason("asked Stripe"));
+    worker.runDue();
   }
 
   void assertLedger(int requests, int charges) {

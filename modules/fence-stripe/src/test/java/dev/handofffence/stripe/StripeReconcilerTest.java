@@ -11,6 +11,8 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import com.stripe.exception.StripeException;
 import dev.handofffence.Effect;
+import dev.handofffence.Evidence;
+import dev.handofffence.Problem;
 import dev.handofffence.SendCheck;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkState;
@@ -75,17 +77,15 @@ class StripeReconcilerTest extends StripeFixture {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "/v1/payment_intents/search, CANCELED, NO",
-    "/v1/payment_intents, SUSPENDED, UNKNOWN"
-  })
-  void onlyTheList_rulesAPaymentOut(String brokenPath, WorkState state, Effect effect) {
+  @CsvSource({"/v1/payment_intents/search, not_found", "/v1/payment_intents, ambiguous_outcome"})
+  void onlyTheList_showsThatAPaymentIsNotFound(String brokenPath, String code) {
     brokenPaths.add(brokenPath);
     stripe.failNext(500, "api_error", null);
     pay("pm_card_visa");
     queue.cancel(CHARGE, KEY);
     waitHours(3);
-    assertJob(CHARGE, state, effect);
+    assertJob(CHARGE, SUSPENDED, UNKNOWN);
+    assertThat(job(CHARGE).code()).contains(code);
   }
 
   @Test
@@ -114,7 +114,7 @@ class StripeReconcilerTest extends StripeFixture {
   }
 
   @Test
-  void cancellationDuringAnOutage_endsWithoutAnOperator() {
+  void cancellationDuringAnOutage_needsADecision(DataSource database) {
     worker.run(CHARGE.request("of-the-same-customer", "pm_card_visa"));
     stripe.setDown(true);
     pay("pm_card_visa");
@@ -125,15 +125,17 @@ class StripeReconcilerTest extends StripeFixture {
     assertJob(CHARGE, SUSPENDED, UNKNOWN);
 
     waitHours(3);
+    ruleOut(CHARGE, database);
     assertJob(CHARGE, CANCELED, NO);
     assertLedger(2, 1);
   }
 
   @Test
-  void refundThatNeverArrived_isSentAgain() {
+  void refundThatNeverArrived_isSentAgainAfterADecision(DataSource database) {
     refund(() -> stripe.failNext(400, "idempotency_error", null));
     assertJob(REFUND, SUSPENDED, UNKNOWN);
     waitHours(3);
+    ruleOut(REFUND, database);
     assertJob(REFUND, SUCCEEDED, YES);
     assertThat(stripe.refunds()).hasSize(1);
   }
@@ -154,16 +156,24 @@ class StripeReconcilerTest extends StripeFixture {
   }
 
   @Test
-  void paymentThatIsStillProcessing_isNotRuledOut() {
-    stripe.dropNextResponse();
+  void debitBehindAServerError_isPendingAndCannotBeRuledOut(DataSource database) {
+    stripe.failNextAfterProcessing();
     pay("pm_usBankAccount_success");
-    queue.cancel(CHARGE, KEY);
-    waitHours(3);
-    assertJob(CHARGE, SUSPENDED, UNKNOWN);
+    waitHours(32);
+    stripe.forgetKeys();
+    assertJob(CHARGE, WorkState.PENDING, UNKNOWN);
+    WorkOperator operator = WorkOperator.of(database);
+    assertThat(operator.list(WorkFilter.all().needingAttention(), 1)).isEmpty();
+    assertThat(
+            operator
+                .resolve(WorkFilter.byKey(KEY), Evidence.ruledOut(), AuditInfo.reason("none seen"))
+                .refused())
+        .containsOnlyKeys(Problem.OUTCOME_PENDING);
 
     stripe.update("pi_1", "succeeded");
-    waitHours(3);
+    waitHours(24);
     assertJob(CHARGE, SUCCEEDED, YES);
+    assertThat(stripe.payments()).hasSize(1);
   }
 
   @Test

@@ -140,7 +140,7 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
     return switch (work.state()) {
       case READY, LEASED -> true;
       case PENDING -> false;
-      case SUSPENDED -> hasReconciler;
+      case SUSPENDED -> hasReconciler && !ScenarioResult.isNotFound(work);
       case SUCCEEDED, FAILED, CANCELED -> awaitsCompletion(work);
     };
   }

@@ -83,7 +83,7 @@ enum Mistake {
       "PROVIDER_KEYED requires a provider that deduplicates by key. Otherwise use "
           + "RECONCILE_BEFORE_RETRY or MANUAL_RESOLUTION."),
   MISSED_EFFECT(
-      "The reconciler did not find an effect that the provider had applied, so it was repeated.",
+      "The reconciler did not find an effect that the provider had applied.",
       "Send work.providerKey() with the request, look up the same value, and return "
           + "Evidence.applied for a match. The test's provider must list what it has received. If "
           + "the real provider has no such lookup, use MANUAL_RESOLUTION."),

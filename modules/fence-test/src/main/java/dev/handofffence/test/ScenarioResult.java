@@ -188,6 +188,11 @@ record ScenarioResult(
         .anyMatch(attempt -> attempt.work().workId().equals(id) && attempt.hasEffect());
   }
 
+  /** Whether the reconciler has still found nothing after its lookup delay. */
+  static boolean isNotFound(Work<?, ?> work) {
+    return work.state() == WorkState.SUSPENDED && work.code().equals(Optional.of("not_found"));
+  }
+
   private Mistake causeOfRepeatedEffect() {
     if (contract.providerSafety() == ProviderSafety.RECONCILE_BEFORE_RETRY) {
       return Mistake.MISSED_EFFECT;
@@ -200,6 +205,8 @@ record ScenarioResult(
   private void evaluateFinalState(Set<Mistake> mistakes) {
     if (!isIdempotent() && effects() > 1) {
       mistakes.add(causeOfRepeatedEffect());
+    } else if (isNotFound(work) && effects() > 0) {
+      mistakes.add(Mistake.MISSED_EFFECT);
     } else if (work.state() == WorkState.FAILED || work.state() == WorkState.CANCELED) {
       if (effects() > 0) {
         mistakes.add(Mistake.WRONG_FINAL_STATE);

@@ -33,7 +33,6 @@ final class StoreTimeSql {
        union all select lease_expires_at, revision from durable.dispatch where state = 'leased'
        union all select reconcile_at, revision from durable.dispatch where state = 'suspended'
        union all select due_at, revision from durable.dispatch where state = 'suspended' and due_at > clock_timestamp()
-       union all select follow_up_at, revision from durable.work where follow_up_at is not null
        union all select '-infinity', revision from durable.dispatch where failover_no < (select failover_no from durable.server)
        union all select check_at, 0 from durable.unmatched_outcome where check_at is not null
        union all select due_at, extract(epoch from next_at)::bigint from durable.schedule
@@ -43,15 +42,12 @@ final class StoreTimeSql {
   /** The timestamps that {@link #advance} shifts. Jobs are locked in the library's order. */
   static final List<Times> TIMES =
       List.of(
-          new Times(
-              "work",
-              "enqueued_at finished_at deadline_at not_before cancel_requested_at"
-                  + " follow_up_at lookup_until"),
+          new Times("work", "enqueued_at finished_at deadline_at not_before cancel_requested_at"),
           new Times(
               "dispatch",
               "due_at leased_at lease_expires_at deadline_at not_before retry_until repeat_until"
                   + " reconcile_at quiet_since lookup_until cancel_requested_at horizon"
-                  + " resend_from looked_up_at"),
+                  + " looked_up_at"),
           new Times("permit", "window_start window_end"),
           new Times("outcome", "window_start window_end"),
           new Times(
@@ -61,7 +57,7 @@ final class StoreTimeSql {
           new Times("callback", "declared_at"),
           new Times(
               "provider_state",
-              "charged_at held_until open_until switched_at resent_at failed_at kept_until"),
+              "charged_at held_until open_until switched_at failed_at kept_until"),
           new Times("server", "review_at"),
           new Times("failover", "lost_after detected_at confirmed_at acknowledged_at"));
 

@@ -192,7 +192,7 @@ final class FailureModesTest {
     ReconcilingExecutor executor =
         new ReconcilingExecutor(
             work -> work.handOff(tx -> true).thenSend(key -> succeeded(bank.call(key))),
-            key -> bank.effects().contains(key) ? Evidence.applied("ch_1") : Evidence.notApplied());
+            key -> bank.effects().contains(key) ? Evidence.applied("ch_1") : Evidence.ruledOut());
     assertThatCode(() -> verifyFailureModes(executor.definition())).doesNotThrowAnyException();
   }
 
@@ -211,7 +211,7 @@ final class FailureModesTest {
     ReconcilingExecutor executor =
         new ReconcilingExecutor(
             work -> work.handOff(tx -> true).thenSend(key -> succeeded(bank.call(key))),
-            key -> Evidence.notApplied());
+            key -> Evidence.ruledOut());
     assertThatThrownBy(() -> verifyFailureModes(executor.definition()))
         .hasMessageContaining(Mistake.MISSED_EFFECT.symptom())
         .hasMessageContaining("the provider's response was lost");

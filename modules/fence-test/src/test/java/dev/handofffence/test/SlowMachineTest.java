@@ -90,7 +90,7 @@ final class SlowMachineTest {
     public Evidence<String> reconcile(Work<String, String> work, CancellationToken cancellation) {
       return bank.effects().contains(work.providerKey())
           ? Evidence.applied("ch_1")
-          : Evidence.notApplied();
+          : Evidence.ruledOut();
     }
 
     @Override

@@ -85,7 +85,7 @@ class DisableScopeLockTest {
             fixture.claimForReconciliation(scope, sent), CONTRACT, Evidence.applied(null)));
     assertChangedOne(
         fixture.reconcile(
-            fixture.claimForReconciliation(scope, unsent), CONTRACT, Evidence.notApplied()));
+            fixture.claimForReconciliation(scope, unsent), CONTRACT, Evidence.ruledOut()));
 
     assertThat(fixture.store.state(sent)).isEqualTo("succeeded");
     assertThat(fixture.store.state(unsent)).isEqualTo("canceled");

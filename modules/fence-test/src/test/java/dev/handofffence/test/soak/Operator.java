@@ -171,7 +171,7 @@ final class Operator {
   private Evidence<String> lookUp(Order order) {
     List<Operation> operations = order.isPaid() ? order.records.live() : order.records.all();
     if (operations.isEmpty() || (!order.isPaid() && order.random.nextInt(3) > 0)) {
-      return Evidence.notApplied();
+      return Evidence.ruledOut();
     }
     Operation operation = Shop.pick(operations, order.random);
     return order.namesOperations || order.random.nextBoolean()

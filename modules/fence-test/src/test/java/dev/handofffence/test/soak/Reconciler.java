@@ -58,7 +58,7 @@ record Reconciler(Shop shop, Endpoint endpoint) implements WorkReconciler<String
     boolean seeksProof = shop.hasFaults ? order.random.nextInt(4) == 0 : order.hasProofOfAbsence;
     if (seeksProof && canProveAbsence(order)) {
       shop.resends.forget(order);
-      return Evidence.notApplied();
+      return Evidence.ruledOut();
     }
     return Evidence.notFound();
   }

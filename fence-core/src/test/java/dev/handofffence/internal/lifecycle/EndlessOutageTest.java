@@ -13,20 +13,25 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Runs random histories against a provider that applies every request, but neither answers nor
  * lists any. The provider's own count of operations judges the rules.
  */
-class ResendPropertiesTest {
+class EndlessOutageTest {
 
   @ParameterizedTest
-  @EnumSource(names = {"RECONCILE_BEFORE_RETRY", "PROVIDER_KEYED"})
-  void endlessOutage_causesAtMostTwoOperationsAndCallsAPerson(ProviderSafety safety) {
-    int resent = 0;
+  @CsvSource({
+    "RECONCILE_BEFORE_RETRY, NOT_FOUND, 1",
+    "PROVIDER_KEYED, NOT_FOUND, 1",
+    "RECONCILE_BEFORE_RETRY, ABSENT, 2",
+    "PROVIDER_KEYED, ABSENT, 2"
+  })
+  void operations_areBoundedAndCallAPerson(ProviderSafety safety, Fact.Kind answer, int limit) {
+    int atLimit = 0;
     for (int seed = 0; seed < 300; seed++) {
-      Outage outage = new Outage(safety, new SplittableRandom(seed));
+      Outage outage = new Outage(safety, answer, new SplittableRandom(seed));
       for (int i = 0; i < 30; i++) {
         outage.disturb();
         outage.work();
@@ -36,52 +41,36 @@ class ResendPropertiesTest {
         outage.work();
       }
       JobRow row = outage.job.row();
-      assertThat(outage.operations).as("seed %d", seed).hasSizeLessThanOrEqualTo(2);
+      assertThat(outage.operations).as("seed %d", seed).hasSizeLessThanOrEqualTo(limit);
       if (!row.state.isTerminal()) {
         assertThat(row.reason).as("seed %d", seed).isEqualTo(SuspendReason.NOT_FOUND);
       }
-      if (outage.operations.size() > (safety == ProviderSafety.PROVIDER_KEYED ? 1 : 0)) {
+      if (outage.operations.size() == limit) {
+        atLimit++;
         assertThat(row.effect).as("seed %d", seed).isEqualTo(Effect.UNKNOWN);
       }
-      resent += outage.operations.size() / 2;
     }
-    assertThat(resent).isGreaterThan(50);
+    assertThat(atLimit).isGreaterThan(50);
   }
 
-  @ParameterizedTest
-  @EnumSource(names = {"RECONCILE_BEFORE_RETRY", "PROVIDER_KEYED"})
-  void lateTimeoutOfTheMissedAttempt_keepsTheFollowUp(ProviderSafety safety) {
-    MemoryJob job = MemoryJob.enqueue(safety, 10, null).claim(safety).handOff();
-    Cause lateTimeout = job.report(job.row().generation, Exit.UNKNOWN, null);
-    job = job.after(Duration.ofDays(2)).review();
-    // The first lookup only notices that the sender is gone.
-    for (int i = 0; i < 2; i++) {
-      job = job.apply(emptyLookup(job, safety)).after(Duration.ofHours(1));
-    }
-    assertThat(job.isClaimable()).isTrue();
-
-    job = job.claim(safety).handOff().apply(lateTimeout).end(Exit.SUCCEEDED, "second");
-
-    assertThat(job.row().state).isEqualTo(WorkState.SUCCEEDED);
-    assertThat(job.row().followUpAt).isNotNull();
-  }
-
-  private static Cause emptyLookup(MemoryJob job, ProviderSafety safety) {
+  private static Cause emptyLookup(MemoryJob job, ProviderSafety safety, Fact.Kind kind) {
     Instant now = job.job().now();
     Fact answer =
-        Fact.reported(Fact.Kind.ABSENT, Fact.Source.RECONCILER, null, null, null)
+        Fact.reported(kind, Fact.Source.RECONCILER, null, null, null)
             .foundBy(MemoryJob.declaration(safety, now));
     var delay = LookupDelay.atMost(Duration.ofMinutes(5));
-    return new Lookup(answer, false, now, MemoryJob.LEASE, delay, List.of()).causeFor(job.job());
+    return new Lookup(answer, now, MemoryJob.LEASE, delay, List.of()).causeFor(job.job());
   }
 
   private static final class Outage {
     private final ProviderSafety safety;
+    private final Fact.Kind answer;
     private final SplittableRandom random;
     private final List<Instant> operations = new ArrayList<>();
     private MemoryJob job;
 
-    Outage(ProviderSafety safety, SplittableRandom random) {
+    Outage(ProviderSafety safety, Fact.Kind answer, SplittableRandom random) {
+      this.answer = answer;
       this.safety = safety;
       this.random = random;
       Instant deadline = MemoryJob.ENQUEUED_AT.plus(Duration.ofHours(random.nextInt(1, 400)));
@@ -103,7 +92,7 @@ class ResendPropertiesTest {
       if (job.isClaimable()) {
         attempt();
       } else if (job.row().is(WorkState.SUSPENDED)) {
-        command(emptyLookup(job, safety));
+        command(emptyLookup(job, safety, answer));
       }
     }
 

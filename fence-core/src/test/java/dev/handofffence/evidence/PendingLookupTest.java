@@ -1,0 +1,171 @@
+package dev.handofffence.evidence;
+
+import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
+import static dev.handofffence.WorkState.PENDING;
+import static dev.handofffence.WorkState.SUCCEEDED;
+import static dev.handofffence.evidence.Shop.ORDER;
+import static dev.handofffence.operator.WorkConflict.Kind.DUPLICATE_EFFECT;
+import static java.time.Duration.ofDays;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.Effect;
+import dev.handofffence.Evidence;
+import dev.handofffence.Problem;
+import dev.handofffence.WorkExit;
+import dev.handofffence.evidence.Bank.Reply;
+import dev.handofffence.operator.SuspendReason;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Tests a lookup that finds an operation which is still processing. Default settings. */
+class PendingLookupTest {
+
+  @AutoClose private final Shop shop = new Shop();
+
+  @BeforeEach
+  void reportUnfinishedOperations() {
+    shop.deploy(RECONCILE_BEFORE_RETRY);
+    shop.reconciles = true;
+    shop.reconciler =
+        (work, cancellation) ->
+            Evidence.allOf(
+                shop.bank.search(work.providerKey()).stream()
+                    .map(
+                        each ->
+                            each.status == Bank.Status.PROCESSING
+                                ? pending(each)
+                                : Shop.evidence(each))
+                    .toList());
+    shop.enqueue(ORDER);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PAID", "DECLINED"})
+  void debitWithoutAResponse_isPendingAndNotRepeated(Bank.Status outcome) {
+    Bank.Operation debit = startDebit();
+    shop.runLater();
+    shop.advance(ofDays(2));
+    shop.run();
+
+    assertThat(shop.state(ORDER)).isEqualTo(PENDING);
+    assertThat(shop.work(ORDER).reference()).contains(debit.reference);
+    assertThat(shop.view(ORDER).needsAttention()).isFalse();
+    assertThat(shop.resolve(Shop.byContract(), Evidence.ruledOut()).changed()).isZero();
+    assertThat(shop.resolve(shop.byId(ORDER), Evidence.ruledOut()).refused())
+        .containsOnlyKeys(Problem.OUTCOME_PENDING);
+
+    debit.status = outcome;
+    shop.advance(ofDays(1));
+    shop.settle();
+    assertThat(shop.callbacks(ORDER))
+        .extracting(Shop.Notification::effect)
+        .containsExactly(outcome == Bank.Status.PAID ? Effect.YES : Effect.NO);
+    assertThat(shop.bank.operations(ORDER)).hasSize(1);
+    assertThat(shop.conflicts(ORDER)).isEmpty();
+  }
+
+  @Test
+  void laterLookups_keepTheTimeout() {
+    startDebit();
+    for (int day = 0; day <= 3; day++) {
+      shop.runLater();
+      assertThat(shop.view(ORDER).needsAttention()).isEqualTo(day == 3);
+      shop.advance(ofDays(1));
+    }
+    assertThat(shop.view(ORDER).suspendReason()).contains(SuspendReason.AWAITING_OUTCOME);
+  }
+
+  @Test
+  void lateExitOfTheAttempt_keepsTheTimeout() {
+    var sender = shop.freezeInSend(ORDER);
+    shop.reconciler = (work, cancellation) -> Evidence.pending("op_1", ofDays(3)); shop.settle();
+    sender.accept(Reply.ACCEPT);
+    assertThat(shop.state(ORDER)).isEqualTo(PENDING);
+
+    shop.advance(ofDays(3));
+
+    assertThat(shop.view(ORDER).needsAttention()).isTrue();
+    assertThat(shop.conflicts(ORDER)).isEmpty();
+  }
+
+  @Test
+  void answer_closesNoRequestAndReopensNoOperation() {
+    Bank.Operation debit = startDebit();
+    shop.reconciler = (work, cancellation) -> pending(debit);
+    shop.runLater();
+
+    shop.webhook(debit.decline());
+    shop.settle();
+
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+    assertThat(shop.view(ORDER).suspendReason()).contains(SuspendReason.RECONCILIATION_REQUIRED);
+  }
+
+  @Test
+  void answer_stopsAJobThatAnOperatorResolvedDuringTheLookup() {
+    Bank.Operation debit = startDebit();
+    shop.reconciler =
+        (work, cancellation) -> {
+          shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
+          return pending(debit);
+        };
+
+    shop.settle();
+
+    assertThat(shop.state(ORDER)).isEqualTo(PENDING);
+    assertThat(shop.bank.operations(ORDER)).hasSize(1);
+  }
+
+  @Test
+  void anotherDestination_cannotRejectTheOperation() {
+    startDebit();
+    shop.runLater();
+    shop.account = Optional.of(Shop.OTHER_ACCOUNT);
+    shop.reconciler = (work, cancellation) -> Evidence.rejected("no_such_debit");
+
+    shop.advance(ofDays(1));
+    shop.run();
+
+    assertThat(shop.state(ORDER)).isEqualTo(PENDING);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void secondOperation_isADuplicateUnlessItWasDeclined(Bank.Status other) {
+    shop.bank.create(ORDER, startDebit().providerKey, other);
+
+    shop.runLater();
+
+    assertThat(shop.state(ORDER)).isEqualTo(other == Bank.Status.PAID ? SUCCEEDED : PENDING);
+    assertThat(shop.conflicts(ORDER))
+        .isEqualTo(other == Bank.Status.DECLINED ? List.of() : List.of(DUPLICATE_EFFECT));
+  }
+
+  @Test
+  void answer_needsAReconcilerAndValidArguments() {
+    Evidence<String> pending = pending(startDebit());
+
+    assertThatThrownBy(() -> shop.resolve(shop.byId(ORDER), pending))
+        .hasMessageContainingAll("DUR100", "PENDING");
+    assertThatThrownBy(() -> Evidence.pending("", ofDays(1)))
+        .hasMessageContainingAll("DUR100", "reference");
+    assertThatThrownBy(() -> Evidence.pending("debit", Duration.ZERO))
+        .hasMessageContainingAll("DUR100", "timeout");
+  }
+
+  private Bank.Operation startDebit() {
+    shop.runAndReport(Bank.Status.PROCESSING, WorkExit.ambiguous("http_500"));
+    return shop.bank.first(ORDER);
+  }
+
+  private static Evidence<String> pending(Bank.Operation operation) {
+    return Evidence.pending(operation.reference, ofDays(3));
+  }
+}
