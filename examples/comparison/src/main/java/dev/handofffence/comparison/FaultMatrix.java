@@ -86,6 +86,7 @@ public final class FaultMatrix {
               .collect(Collectors.joining());
       totals =
           totals("Wrong outcomes", Result::isWrong, all, results)
+              + totals("Payments charged twice", Result::isDuplicate, all, results)
               + totals("Payments that need an operator", FaultMatrix::needsOperator, all, results);
     }
     write(repository.resolve("examples/comparison/README.md"), tables);
@@ -146,6 +147,11 @@ public final class FaultMatrix {
         line(
             "**Wrong**" + outOf(all),
             columns.stream().map(column -> count(column, all, Result::isWrong))));
+    table.append(line("**Charged twice**" + outOf(all), columns.stream().map(column -> count(column, all, Result::isDuplicate))));
+table.append(
+        line(
+            "**Charged twice**" + outOf(all),
+            columns.stream().map(column -> count(column, all, Result::isDuplicate))));
     table.append(
         line(
             "**Need an operator**" + outOf(all),

@@ -1,5 +1,6 @@
 package dev.handofffence.comparison;
 
+import java.util.List;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
@@ -26,6 +27,7 @@ import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -33,16 +35,48 @@ import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
-/** The payment job on Handoff Fence. Each {@link Style} has its own contract. */
-public final class FenceLibrary extends Library {
+/**
+ * The payment job on Handoff Fence. Each {@link Style} has its own contract. If a lookup is empty,
+ * the reconciler answers {@code notFound}, which never permits another request.
+ */
+public class FenceLibrary extends Library {
+
+  /**
+   * The job whose reconciler answers {@code ruledOut} instead. That is true if the provider lists
+   * each charge within its stated lag, and drops the incomplete request of a worker that has died.
+   */
+  public static final class RulingOut extends FenceLibrary {
+
+    public RulingOut(Shop shop) {
+      super(shop, "charge-reconciler-ruled-out", Evidence.ruledOut());
+    }
+
+    @Override
+    protected String name() {
+      return "Handoff Fence, `ruledOut`";
+    }
+
+    @Override
+    protected Set<Style> styles() {
+      return EnumSet.of(Style.LOOKUP);
+    }
+  }
 
   private static final String PAYMENT_HEADER = "payment";
 
   private final WorkQueue queue;
   private final WorkOperator operator;
+  private final String lookupContract;
+  private final Evidence<String> emptyLookup;
 
   public FenceLibrary(Shop shop) {
+    this(shop, "charge-reconciler", Evidence.notFound());
+  }
+
+  private FenceLibrary(Shop shop, String lookupContract, Evidence<String> emptyLookup) {
     super(shop);
+    this.lookupContract = lookupContract;
+    this.emptyLookup = emptyLookup;
     queue =
         WorkQueue.builder(DSL.using(shop.pool(), SQLDialect.POSTGRES))
             .listener(new HandoffListener(shop.provider()))
@@ -50,10 +84,10 @@ public final class FenceLibrary extends Library {
     operator = WorkOperator.of(shop.pool());
   }
 
-  private static WorkContract<Integer, String> contractOf(Style style) {
+  private WorkContract<Integer, String> contractOf(Style style) {
     return switch (style) {
       case GUIDE -> contractOf("charge-keyed", ProviderSafety.PROVIDER_KEYED);
-      case LOOKUP -> contractOf("charge-reconciler", ProviderSafety.RECONCILE_BEFORE_RETRY);
+      case LOOKUP -> contractOf(lookupContract, ProviderSafety.RECONCILE_BEFORE_RETRY);
       case ONCE -> contractOf("charge-manual", ProviderSafety.MANUAL_RESOLUTION);
     };
   }
@@ -116,10 +150,11 @@ public final class FenceLibrary extends Library {
 
     @Override
     public Evidence<String> reconcile(Work<Integer, String> job, CancellationToken cancellation) {
-      return Evidence.allOf(
+      List<Evidence<String>> charges =
           shop.provider().lookup(job.payload()).stream()
               .map(charge -> Evidence.applied(charge).reference(charge))
-              .toList());
+              .toList();
+      return charges.isEmpty() ? emptyLookup : Evidence.allOf(charges);
     }
 
     @Override
@@ -157,14 +192,12 @@ public final class FenceLibrary extends Library {
 
   @Override
   protected Runnable startWorker(int threads) {
-    Worker worker =
-        Worker.builder(queue)
-            .register(
-                new Charge(Style.GUIDE).definition(),
-                new Charge(Style.ONCE).definition(),
-                new ReconcilingCharge().definition())
-            .concurrency(threads)
-            .start();
+    Worker.Builder builder = Worker.builder(queue).concurrency(threads);
+    for (Style style : styles()) {
+      Charge charge = style == Style.LOOKUP ? new ReconcilingCharge() : new Charge(style);
+      builder = builder.register(charge.definition());
+    }
+    Worker worker = builder.start();
     return worker::close;
   }
 
@@ -204,17 +237,15 @@ public final class FenceLibrary extends Library {
       String unpaid = "SELECT 1 FROM payment WHERE id = ? AND status = 'UNPAID'";
       boolean awaitsCallback =
           job.effect() == Effect.YES && shop.db().fetch(unpaid, payment.id()).isNotEmpty();
-      // If the lookup lags, only the follow-up lookup after a resend can reveal a second charge.
-      String followUp = "SELECT 1 FROM durable.due_follow_up WHERE work_id = ?";
-      boolean awaitsFollowUp =
-          payment.scenario().fault().lags() && shop.db().fetch(followUp, job.workId()).isNotEmpty();
-      return awaitsCallback || awaitsFollowUp ? State.RUNNING : State.ENDED;
+      return awaitsCallback ? State.RUNNING : State.ENDED;
     }
     var view = operator.list(WorkFilter.byKey(payment.key()), 1).get(0);
+    // Lookups continue while a job needs attention, so they find a charge that is listed late.
     boolean awaitsReconciler =
         payment.style() == Style.LOOKUP
             && view.isAmbiguous()
-            && !view.suspendReason().equals(Optional.of(SuspendReason.NOT_FOUND));
+            && (payment.scenario().fault().lags()
+                || !view.suspendReason().equals(Optional.of(SuspendReason.NOT_FOUND)));
     return view.suspendReason().isEmpty() || awaitsReconciler
         ? State.RUNNING
         : State.NEEDS_OPERATOR;

@@ -19,10 +19,11 @@ import java.util.stream.Stream;
 record Quickstart(Harness harness, Consumer<String> out) {
 
   static final List<Class<? extends Library>> LIBRARIES =
-      List.of(FenceLibrary.class, DbSchedulerLibrary.class);
+      List.of(FenceLibrary.class, FenceLibrary.RulingOut.class, DbSchedulerLibrary.class);
 
   private static final Strategy PLAIN = new Strategy(DbSchedulerLibrary.class, Style.GUIDE);
-  private static final Strategy RECONCILER = new Strategy(FenceLibrary.class, Style.LOOKUP);
+  private static final Strategy RECONCILER =
+      new Strategy(FenceLibrary.RulingOut.class, Style.LOOKUP);
   private static final int PAYMENTS = 200;
   private static final int KILLED_PER_POINT = 10;
   private static final String ROW_FORMAT = "   %-27s%14s%15s%13s%18s";
@@ -75,7 +76,10 @@ record Quickstart(Harness harness, Consumer<String> out) {
               totals.notCharged(),
               totals.needOperator()));
     }
-    out.accept("\nA hand-written ledger with provider lookup also prevents these double charges.");
+    out.accept("\nThis provider lists charges at once and drops incomplete requests, so the");
+    out.accept(
+        "reconciler can answer ruledOut. Otherwise, a request that is not found needs a person.");
+    out.accept("A hand-written ledger with provider lookup also prevents these double charges.");
     out.accept("docs/comparison.md has more libraries and faults, including ties and losses.");
     return results;
   }

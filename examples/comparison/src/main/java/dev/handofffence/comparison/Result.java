@@ -22,10 +22,16 @@ record Result(Payment payment, int charges, boolean isLate, Status status, Strin
   boolean isWrong() {
     Change change = payment.scenario().change();
     boolean isDropped = status == Status.UNPAID && (change == Change.NONE || change.isGlobal());
-    return charges > 1 || isLate || isMisrecorded() || isDropped;
+    return isDuplicate() || isLate || isMisrecorded() || isDropped;
   }
 
-  private boolean isMisrecorded() {
+  boolean isDuplicate() {
+    return charges > 1;
+  }
+
+  boolean isDuplicate() { return charges > 1; }
+
+private boolean isMisrecorded() {
     return status == (charges > 0 ? Status.UNPAID : Status.PAID);
   }
 

@@ -28,6 +28,7 @@ public final class Main {
               Path.of(args[0]),
               List.of(
                   FenceLibrary.class,
+                  FenceLibrary.RulingOut.class,
                   DbSchedulerLibrary.class,
                   JobRunrLibrary.class,
                   OutboxLibrary.WithoutTimeout.class,

@@ -1,6 +1,8 @@
 package dev.handofffence.internal.model;
 
+import dev.handofffence.internal.model.Tables.Found;
 import dev.handofffence.internal.model.Tables.Dispatch;
+import dev.handofffence.internal.model.Tables.Found;
 import dev.handofffence.internal.model.Tables.Permit;
 import dev.handofffence.internal.model.Tables.Webhook;
 import java.util.Locale;
@@ -38,6 +40,14 @@ enum Action {
   PENDING_LATE,
   /** A webhook reports that the provider rejected an operation that had already succeeded. */
   REVERSE,
+  /** The reconciler answers {@code notFound} after the lookup delay. */
+  LOOKUP_NOT_FOUND,
+  /** The reconciler answers {@code ruledOut} after the lookup delay. */
+  LOOKUP_RULED_OUT,
+  /** The reconciler answers {@code ruledOut} before the lookup delay has passed. */
+  LOOKUP_TOO_EARLY,
+  /** The reconciler reports as processing the open operation, or else one that no attempt names. */
+  LOOKUP_PENDING,
   RESCHEDULE,
   START_TIME_ARRIVES,
   /**
@@ -86,6 +96,7 @@ enum Action {
         tables.lastPermit() - tables.count(permit -> permit == Permit.NOT_SENT) == 1
             && !tables.hadLoss;
     return !tables.reversed
+        && fitsFoundOperation(tables)
         && switch (this) {
           case HAND_OFF -> tables.lastPermit() > 0;
           case LEASE_EXPIRES -> tables.dispatch == Dispatch.LEASED && !tables.leaseExpired;
@@ -94,7 +105,10 @@ enum Action {
           case DISABLE_SCOPE -> !tables.scopeDisabled;
           case COMPLETE ->
               expectsWebhook && (tables.has(Permit.ACCEPTED) || tables.webhook == Webhook.NONE);
-          case DECLINE -> expectsWebhook && tables.has(Permit.ACCEPTED);
+          case DECLINE -> expectsWebhook && tables.hasOpenOperation();
+          case LOOKUP_NOT_FOUND, LOOKUP_RULED_OUT, LOOKUP_TOO_EARLY ->
+              transitions.mayLookUp(tables);
+          case LOOKUP_PENDING -> transitions.mayLookUp(tables) && tables.webhook == Webhook.NONE;
           case NOT_SENT_LATE, UNKNOWN_LATE, SUCCEED_LATE, PENDING_LATE ->
               tables.unreportedGeneration > 0;
           case REVERSE ->
@@ -106,6 +120,25 @@ enum Action {
           case PLAIN_RETRY -> transitions.isCanceled(tables) || tables.rejected;
           default -> exit == null || isRunning;
         };
+  }
+
+  /**
+   * The model does not know which attempt created an operation that a lookup has found. It
+   * therefore omits the reports whose meaning depends on that.
+   */
+  private boolean fitsFoundOperation(Tables tables) {
+    return switch (this) {
+      case NOT_SENT_LATE, PENDING_LATE, REVERSE -> tables.found == Found.NONE;
+      case SUCCEED, SUCCEED_LATE, COMPLETE, RESOLVE_APPLIED -> tables.found != Found.FINISHED;
+      default -> true;
+    };
+  }
+
+  boolean isLookup() {
+    return switch (this) {
+      case LOOKUP_NOT_FOUND, LOOKUP_RULED_OUT, LOOKUP_TOO_EARLY, LOOKUP_PENDING -> true;
+      default -> false;
+    };
   }
 
   /** Returns the outcome that a stale claim reports in this action. */
@@ -187,6 +220,10 @@ enum Action {
       case PLAIN_RETRY -> {
         return REFUSED;
       }
+      case LOOKUP_NOT_FOUND -> transitions.answerNotFound(tables);
+      case LOOKUP_RULED_OUT -> transitions.answerRuledOut(tables);
+      case LOOKUP_PENDING -> transitions.answerPending(tables);
+      case LOOKUP_TOO_EARLY -> {}
       case START_TIME_ARRIVES -> tables.beforeStartTime = false;
       case RECOVER_OVERDUE -> {
         if (!transitions.isOverdue(tables)) {

@@ -29,6 +29,9 @@ final class Actor {
     APPLIED("learns from the provider that the effect happened", "resolves the job as applied"),
     NOT_APPLIED(
         "learns from the provider that there is no effect", "resolves the job as not applied"),
+    NOT_FOUND("finds nothing at the provider", "answers notFound"),
+    RULED_OUT("concludes that no request can take effect", "answers ruledOut"),
+    PENDING("finds an operation that is still processing", "answers pending"),
     /** A retry needs no evidence. */
     NONE("reads the job", "retries the job");
 
@@ -114,7 +117,7 @@ final class Actor {
    */
   void packOrUnpackOperator(Bits bits, int currentRevision) {
     packOrUnpack(bits);
-    evidence = bits.constant(evidence, FINDINGS, 2);
+    evidence = bits.constant(evidence, FINDINGS, 3);
     revision = bits.flag(revision == currentRevision) ? currentRevision : -1;
   }
 

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.model;
 
+import org.junit.jupiter.params.provider.CsvSource;
 import static dev.handofffence.internal.model.Action.CANCEL;
 import static dev.handofffence.internal.model.Action.CLAIM;
 import static dev.handofffence.internal.model.Action.HAND_OFF;
@@ -27,6 +28,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
@@ -41,6 +43,17 @@ class ConformanceTest {
 
   private static final int STEPS = Integer.getInteger("model.steps", 3);
   private static final int LONG_HISTORY_STEPS = Integer.getInteger("model.long", 100);
+
+  /** A reconciler's answers, and the actions that change their meaning or depend on them. */
+  private static final Set<Action> LOOKUPS =
+      Set.of(
+          Action.LOOKUP_NOT_FOUND,
+          Action.LOOKUP_RULED_OUT,
+          Action.LOOKUP_TOO_EARLY,
+          Action.LOOKUP_PENDING,
+          Action.DECLINE,
+          Action.FAIL_OVER,
+          RESOLVE_NOT_APPLIED);
 
   /** A modeled job and a real job with the same history. */
   private record Pair(Tables tables, Job job, List<Action> history) {}
@@ -73,6 +86,41 @@ class ConformanceTest {
             SUCCEED_LATE,
             PENDING_LATE),
         STEPS + 1);
+  }
+
+  @ParameterizedTest
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "MANUAL_RESOLUTION")
+  @Tag("scale")
+  void lookupsAfterALostLease_matchTheModel(Safety safety) throws Exception {
+    Set<Action> actions = EnumSet.copyOf(LOOKUPS);
+    actions.addAll(
+        List.of(
+            OPERATOR_RETRY,
+            Action.COMPLETE,
+            Action.NOT_SENT_LATE,
+            Action.UNKNOWN_LATE,
+            SUCCEED_LATE));
+    explore(
+        safety,
+        List.of(CLAIM, HAND_OFF, LEASE_EXPIRES, RECOVER_OVERDUE, CANCEL),
+        actions,
+        STEPS + 1);
+  }
+
+  /** The first answer closes either an attempt or a loss, and only the former uses it up. */
+  @ParameterizedTest
+  @CsvSource({
+    "RECONCILE_BEFORE_RETRY, false",
+    "RECONCILE_BEFORE_RETRY, true",
+    "PROVIDER_KEYED, false"
+  })
+  void lookupsAfterRuledOut_matchTheModel(Safety safety, boolean isLoss) throws Exception {
+    // The cancellation suspends even a job that is safe to repeat.
+    List<Action> timeout = List.of(CLAIM, HAND_OFF, Action.REPORT_AMBIGUOUS, CANCEL);
+    List<Action> prefix = new ArrayList<>(isLoss ? List.of(Action.FAIL_OVER, CANCEL) : timeout);
+    prefix.addAll(List.of(Action.LOOKUP_RULED_OUT, OPERATOR_RETRY));
+    prefix.addAll(timeout);
+    explore(safety, prefix, LOOKUPS, STEPS);
   }
 
   /**
@@ -157,8 +205,10 @@ class ConformanceTest {
         .as("after %s, from %s", pair.history, before)
         .isEqualTo(
             "%s: %s effect %s".formatted(expected, pair.tables, effect(pair.tables, transitions)));
-    // The library skips a range of revisions at a failover.
-    if (action != Action.FAIL_OVER) {
+    // The library skips a range of revisions at a failover. The protocol leaves open whether a
+    // lookup that changes nothing gets a revision.
+    boolean isIdleLookup = action.isLookup() && before.equals(pair.tables.toString());
+    if (action != Action.FAIL_OVER && !isIdleLookup) {
       assertThat(stored.revision() - revision)
           .as("the change of the revision after %s", pair.history)
           .isEqualTo(pair.tables.revision - modelRevision);

@@ -1,15 +1,21 @@
 package dev.handofffence.internal.model;
 
+import static dev.handofffence.internal.model.Setup.Feature.PENDING_LOOKUPS;
+import static dev.handofffence.internal.model.Setup.Feature.FALSE_RULED_OUT;
+import static dev.handofffence.internal.model.Setup.Feature.SLOW_PROVIDER;
 import static dev.handofffence.internal.model.Setup.Feature.COMMANDS;
 import static dev.handofffence.internal.model.Setup.Feature.DEADLINE;
 import static dev.handofffence.internal.model.Setup.Feature.DISABLING;
 import static dev.handofffence.internal.model.Setup.Feature.FAILOVER;
+import static dev.handofffence.internal.model.Setup.Feature.FALSE_RULED_OUT;
 import static dev.handofffence.internal.model.Setup.Feature.FENCE;
 import static dev.handofffence.internal.model.Setup.Feature.KEY_EXPIRY;
 import static dev.handofffence.internal.model.Setup.Feature.LOSSLESS_FAILOVER;
 import static dev.handofffence.internal.model.Setup.Feature.MISTAKES;
+import static dev.handofffence.internal.model.Setup.Feature.PENDING_LOOKUPS;
 import static dev.handofffence.internal.model.Setup.Feature.RESTORE;
 import static dev.handofffence.internal.model.Setup.Feature.ROTATION;
+import static dev.handofffence.internal.model.Setup.Feature.SLOW_PROVIDER;
 import static dev.handofffence.internal.model.Setup.Feature.START_TIME;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -73,6 +79,10 @@ class ExhaustiveProtocolTest {
       setups.add(Setup.of(safety, 2, 0, FENCE, COMMANDS, FAILOVER, LOSSLESS_FAILOVER, START_TIME));
       setups.add(Setup.of(safety, 2, 0, FENCE, COMMANDS, START_TIME, RESTORE));
       setups.add(Setup.of(safety, 2, 1, DEADLINE, COMMANDS, DISABLING, ROTATION));
+    }
+    for (Safety safety : List.of(Safety.IDEMPOTENT, Safety.RECONCILE_BEFORE_RETRY)) {
+      setups.add(Setup.of(safety, 2, 0, FENCE, COMMANDS, FAILOVER, SLOW_PROVIDER, PENDING_LOOKUPS));
+      setups.add(Setup.of(safety, 3, 0, FENCE, COMMANDS, FALSE_RULED_OUT));
     }
     return setups.stream();
   }

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 enum Invariant {
   PERMIT_BEFORE_EFFECT("an effect without a durable permit"),
   NO_SECOND_EFFECT("a second effect of a job that must not be repeated"),
+  NO_THIRD_EFFECT("a third effect although only the reconciler was wrong"),
   NO_EFFECT_IS_ACCURATE("an effect although its attempt or job shows that there is none"),
   HANDOFF_IS_CURRENT("a handoff committed although its claim was stale"),
   EFFECT_HAS_COMMITTED_HANDOFF("an effect without a committed handoff"),

@@ -1,5 +1,9 @@
 package dev.handofffence.internal.model;
 
+import dev.handofffence.internal.reconcile.ReconciliationWriter;
+import dev.handofffence.internal.reconcile.Reconciliations;
+import dev.handofffence.internal.reconcile.AmbiguousWork;
+import dev.handofffence.LookupDelay;
 import static dev.handofffence.fixture.OperatorCommands.TICKET;
 import static dev.handofffence.fixture.OperatorCommands.jobFilter;
 import static dev.handofffence.internal.Internals.identityOf;
@@ -7,6 +11,7 @@ import static dev.handofffence.internal.Internals.identityOf;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.Evidence;
 import dev.handofffence.FenceException;
+import dev.handofffence.LookupDelay;
 import dev.handofffence.OperationResult.Failure;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
@@ -26,6 +31,9 @@ import dev.handofffence.internal.handoff.Invocation;
 import dev.handofffence.internal.handoff.Invocations;
 import dev.handofffence.internal.lifecycle.JobKey;
 import dev.handofffence.internal.model.Tables.Dispatch;
+import dev.handofffence.internal.reconcile.AmbiguousWork;
+import dev.handofffence.internal.reconcile.ReconciliationWriter;
+import dev.handofffence.internal.reconcile.Reconciliations;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.operator.CommandResult;
@@ -65,6 +73,13 @@ final class Library implements AutoCloseable {
 
   private static final short DEFAULT_RANK = 4;
 
+  // Lookup delays that are shorter and longer than the three hours that lookUp lets pass.
+  private static final LookupDelay ELAPSED = LookupDelay.atMost(Duration.ofMinutes(1));
+  private static final LookupDelay NOT_ELAPSED = LookupDelay.atMost(Duration.ofHours(5));
+
+  /** The reference of an operation that only a lookup has found. */
+  private static final String FOUND = "found";
+
   private final UUID owner = UUID.randomUUID();
   private final Store store = new Store();
   private final WorkContract<String, String> definition;
@@ -80,7 +95,7 @@ final class Library implements AutoCloseable {
     // Only FAIL_OVER makes a job predate this failover. Its time follows all due times but those
     // of RESCHEDULE.
     store.rotateEpoch();
-    store.database.execute("UPDATE durable.failover SET detected_at = now() + interval '1 hour'");
+    detectFailoverIn("1 hour");
     StoreIdentity identity = identityOf(store);
     definition =
         Store.testContract(
@@ -196,6 +211,19 @@ final class Library implements AutoCloseable {
       case REVERSE -> {
         return complete(job, appliedReference(job), Evidence.rejected("returned"));
       }
+      case LOOKUP_NOT_FOUND -> {
+        return lookUp(job, Evidence.notFound(), ELAPSED);
+      }
+      case LOOKUP_RULED_OUT -> {
+        return lookUp(job, Evidence.ruledOut(), ELAPSED);
+      }
+      case LOOKUP_TOO_EARLY -> {
+        return lookUp(job, Evidence.ruledOut(), NOT_ELAPSED);
+      }
+      case LOOKUP_PENDING -> {
+        String reference = tables.hasOpenOperation() ? openOperation(tables) : FOUND;
+        return lookUp(job, Evidence.pending(reference, Duration.ofDays(1)), ELAPSED);
+      }
       case START_TIME_ARRIVES -> {
         store.change("dispatch", job.id, "not_before = now(), due_at = least(due_at, now())");
         store.change("work", job.id, "not_before = NULL");
@@ -228,6 +256,9 @@ final class Library implements AutoCloseable {
 
   /** Returns the open operation's reference, or else one that no attempt has named. */
   private String openOperation(Tables tables) {
+    if (tables.found == Tables.Found.OPEN) {
+      return FOUND;
+    }
     int generation = tables.last(permit -> permit == Tables.Permit.ACCEPTED);
     return generation == 0 ? "webhook" : reference(tables, generation);
   }
@@ -247,6 +278,37 @@ final class Library implements AutoCloseable {
         .reportOutcome(definition, key, reference, evidence)
         .name()
         .toLowerCase(Locale.ROOT);
+  }
+
+  /** Records a reconciler's answer as if the job's requests had ended three hours ago. */
+  private String lookUp(Job job, Evidence<String> answer, LookupDelay delay) throws SQLException {
+    store.change(
+        "dispatch",
+        job.id,
+        """
+        reconcile_at = CASE WHEN reconcile_at IS NOT NULL THEN now() END,
+        quiet_since = now() - interval '3 hours',
+        due_at = CASE WHEN reason = 'awaiting_outcome' THEN due_at ELSE now() - interval '3 hours' END
+        """);
+    detectFailoverIn("-3 hours");
+    StoreIdentity identity = identityOf(store);
+    AmbiguousWork work =
+        new Reconciliations(identity, List.of(), List.of())
+            .claim(runtime, new Reconciliations.Due(contractKey(), job.scopeKey(), job.id))
+            .orElseThrow();
+    new ReconciliationWriter(identity, new SingleConnectionDataSource(runtime, true))
+        .record(work, definition, delay, definition.name(), answer);
+    detectFailoverIn("1 hour");
+    return "";
+  }
+
+  private void detectFailoverIn(String interval) {
+    store.database.execute(
+        "UPDATE durable.failover SET detected_at = now() + interval '%s'".formatted(interval));
+  }
+
+  private long contractKey() {
+    return Long.parseLong(store.database.queryValue("SELECT contract_key FROM durable.contract"));
   }
 
   private String appliedReference(Job job) {
@@ -270,9 +332,7 @@ final class Library implements AutoCloseable {
         "dispatch",
         job.id,
         "horizon = now(), due_at = CASE WHEN due_at < now() + interval '6 hours' THEN now() ELSE due_at END");
-    long contract =
-        Long.parseLong(store.database.queryValue("SELECT contract_key FROM durable.contract"));
-    Partition partition = new Partition(contract, job.scopeKey(), DEFAULT_RANK);
+    Partition partition = new Partition(contractKey(), job.scopeKey(), DEFAULT_RANK);
     List<ClaimedWork> claimed =
         leases
             .claim(runtime, List.of(new PartitionCursor(partition, PartitionCursor.FIRST)), 5, 5)

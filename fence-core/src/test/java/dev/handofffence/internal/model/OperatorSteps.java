@@ -25,14 +25,14 @@ final class OperatorSteps extends Steps {
       default -> {
         enqueue();
         readWork();
-        queryProvider(State.APPLICATION);
+        lookUp();
         cancel();
       }
     }
     if (current.actors[State.OPERATOR].step == Step.ISSUING_COMMAND) {
       issueCommand(State.OPERATOR);
     } else {
-      queryProvider(State.OPERATOR);
+      queryProvider();
       addOperatorSteps();
     }
   }
@@ -137,21 +137,49 @@ final class OperatorSteps extends Steps {
   }
 
   /** Queries the provider outside a transaction, so the evidence can be stale when it is used. */
-  private void queryProvider(int actorId) {
-    // Only an operator can resolve a finished job.
-    if (!transitions.mayResolve(current.tables)
-        || (actorId == State.APPLICATION && current.tables.isFinished())) {
+  private void queryProvider() {
+    if (!transitions.mayResolve(current.tables)) {
       return;
     }
     if (current.effects > 0) {
-      observe(actorId, Finding.APPLIED);
+      observe(State.OPERATOR, Finding.APPLIED);
     }
-    boolean effectIsRuledOut =
-        current.effects == 0 && (!canStillSend() || !has(Rule.NOT_APPLIED_IS_FINAL));
+
     if (transitions.mayRuleOut(current.tables)
-        && (effectIsRuledOut || setup.has(Feature.MISTAKES))) {
-      observe(actorId, Finding.NOT_APPLIED);
+        && (findsNothing(Rule.NOT_APPLIED_IS_FINAL) || setup.has(Feature.MISTAKES))) {
+      observe(State.OPERATOR, Finding.NOT_APPLIED);
     }
+  }
+
+  /**
+   * Calls the reconciler. It sees only the provider, so it is the library that waits for the
+   * sender. A negative answer that comes too early changes nothing, and therefore has no step.
+   */
+  private void lookUp() {
+    if (!transitions.mayLookUp(current.tables)) {
+      return;
+    }
+    if (current.effects > 0) {
+      observe(State.APPLICATION, Finding.APPLIED);
+      if (setup.has(Feature.PENDING_LOOKUPS)) {
+        observe(State.APPLICATION, Finding.PENDING);
+      }
+    }
+    if (findsNothing(Rule.NOT_FOUND_WAITS_FOR_SENDER) || setup.has(Feature.SLOW_PROVIDER)) {
+      observe(State.APPLICATION, Finding.NOT_FOUND);
+    }
+    if (findsNothing(Rule.RULED_OUT_WAITS_FOR_SENDER) || setup.has(Feature.FALSE_RULED_OUT)) {
+      observe(State.APPLICATION, Finding.RULED_OUT);
+    }
+  }
+
+  private boolean findsNothing(Rule waitsForSender) {
+    return current.effects == 0 && (!canStillSend() || !has(waitsForSender));
+  }
+
+  /** Returns whether a negative answer is wrong in a way that the given feature allows. */
+  private boolean isWrong(Feature allowedBy) {
+    return setup.has(allowedBy) && (current.effects > 0 || canStillSend());
   }
 
   private void observe(int actorId, Finding evidence) {
@@ -191,6 +219,7 @@ final class OperatorSteps extends Steps {
               case NONE -> mayRetry();
               case APPLIED -> transitions.mayResolve(current.tables);
               case NOT_APPLIED -> transitions.mayRuleOut(current.tables);
+              case NOT_FOUND, RULED_OUT, PENDING -> transitions.mayLookUp(current.tables);
             };
     if (!isAllowed && actor.unlockedRead == null) {
       step(
@@ -208,9 +237,22 @@ final class OperatorSteps extends Steps {
           switch (evidence) {
             case APPLIED -> transitions.resolveApplied(next.tables);
             case NOT_APPLIED -> {
-              next.hasMistake |=
-                  setup.has(Feature.MISTAKES) && (current.effects > 0 || canStillSend());
+              next.hasMistake |= isWrong(Feature.MISTAKES);
               transitions.resolveNotApplied(next.tables);
+            }
+            case NOT_FOUND -> {
+              // The documented limit: a lookup can miss a slow request whose record was lost.
+              next.hasMistake |=
+                  isWrong(Feature.SLOW_PROVIDER) && next.isRestored && next.tables.hasOpenLoss();
+              transitions.answerNotFound(next.tables);
+            }
+            case RULED_OUT -> {
+              next.hasMistake |= isWrong(Feature.FALSE_RULED_OUT);
+              transitions.answerRuledOut(next.tables);
+            }
+            case PENDING -> {
+              next.hasEvidence = true;
+              transitions.answerPending(next.tables);
             }
             case NONE -> {
               next.wasRetried |= next.tables.isFinished();

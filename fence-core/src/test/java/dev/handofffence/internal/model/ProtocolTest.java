@@ -1,5 +1,8 @@
 package dev.handofffence.internal.model;
 
+import static dev.handofffence.internal.model.Setup.Feature.PENDING_LOOKUPS;
+import static dev.handofffence.internal.model.Setup.Feature.FALSE_RULED_OUT;
+import static dev.handofffence.internal.model.Setup.Feature.SLOW_PROVIDER;
 import static dev.handofffence.internal.model.Contract.Safety.IDEMPOTENT;
 import static dev.handofffence.internal.model.Contract.Safety.MANUAL_RESOLUTION;
 import static dev.handofffence.internal.model.Contract.Safety.PROVIDER_KEYED;
@@ -8,12 +11,15 @@ import static dev.handofffence.internal.model.Setup.Feature.COMMANDS;
 import static dev.handofffence.internal.model.Setup.Feature.DEADLINE;
 import static dev.handofffence.internal.model.Setup.Feature.DISABLING;
 import static dev.handofffence.internal.model.Setup.Feature.FAILOVER;
+import static dev.handofffence.internal.model.Setup.Feature.FALSE_RULED_OUT;
 import static dev.handofffence.internal.model.Setup.Feature.FENCE;
 import static dev.handofffence.internal.model.Setup.Feature.KEY_EXPIRY;
 import static dev.handofffence.internal.model.Setup.Feature.LOSSLESS_FAILOVER;
 import static dev.handofffence.internal.model.Setup.Feature.MISTAKES;
+import static dev.handofffence.internal.model.Setup.Feature.PENDING_LOOKUPS;
 import static dev.handofffence.internal.model.Setup.Feature.RESTORE;
 import static dev.handofffence.internal.model.Setup.Feature.ROTATION;
+import static dev.handofffence.internal.model.Setup.Feature.SLOW_PROVIDER;
 import static dev.handofffence.internal.model.Setup.Feature.START_TIME;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -59,7 +65,12 @@ class ProtocolTest {
         Setup.of(IDEMPOTENT, 2, 0, FENCE, LOSSLESS_FAILOVER),
         Setup.of(RECONCILE_BEFORE_RETRY, 1, 0, FENCE, START_TIME, COMMANDS, RESTORE),
         Setup.of(RECONCILE_BEFORE_RETRY, 2, 1, FENCE, MISTAKES, COMMANDS),
-        Setup.of(RECONCILE_BEFORE_RETRY, 1, 1, FENCE, MISTAKES, FAILOVER));
+        Setup.of(RECONCILE_BEFORE_RETRY, 1, 1, FENCE, MISTAKES, FAILOVER),
+        Setup.of(RECONCILE_BEFORE_RETRY, 2, 1, FENCE, COMMANDS, SLOW_PROVIDER),
+        Setup.of(PROVIDER_KEYED, 2, 1, FENCE, KEY_EXPIRY, SLOW_PROVIDER),
+        Setup.of(RECONCILE_BEFORE_RETRY, 2, 0, FENCE, LOSSLESS_FAILOVER, SLOW_PROVIDER),
+        Setup.of(RECONCILE_BEFORE_RETRY, 3, 1, FALSE_RULED_OUT),
+        Setup.of(RECONCILE_BEFORE_RETRY, 2, 1, FENCE, PENDING_LOOKUPS, MISTAKES));
   }
 
   @ParameterizedTest

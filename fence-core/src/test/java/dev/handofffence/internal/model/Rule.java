@@ -1,12 +1,18 @@
 package dev.handofffence.internal.model;
 
+import static dev.handofffence.internal.model.Setup.Feature.PENDING_LOOKUPS;
+import static dev.handofffence.internal.model.Setup.Feature.FALSE_RULED_OUT;
+import static dev.handofffence.internal.model.Setup.Feature.SLOW_PROVIDER;
 import static dev.handofffence.internal.model.Setup.Feature.COMMANDS;
 import static dev.handofffence.internal.model.Setup.Feature.FAILOVER;
+import static dev.handofffence.internal.model.Setup.Feature.FALSE_RULED_OUT;
 import static dev.handofffence.internal.model.Setup.Feature.KEY_EXPIRY;
 import static dev.handofffence.internal.model.Setup.Feature.LOSSLESS_FAILOVER;
 import static dev.handofffence.internal.model.Setup.Feature.MISTAKES;
+import static dev.handofffence.internal.model.Setup.Feature.PENDING_LOOKUPS;
 import static dev.handofffence.internal.model.Setup.Feature.RESTORE;
 import static dev.handofffence.internal.model.Setup.Feature.ROTATION;
+import static dev.handofffence.internal.model.Setup.Feature.SLOW_PROVIDER;
 import static dev.handofffence.internal.model.Setup.Feature.START_TIME;
 
 import java.util.Set;
@@ -121,6 +127,12 @@ enum Rule {
   NOT_APPLIED_IS_FINAL("\"Not applied\" also means that no earlier attempt can still send."),
   OPEN_OPERATION_IS_NOT_RULED_OUT(
       "\"Not applied\" is refused while an operation is open.", MISTAKES),
+  NOT_FOUND_KEEPS_ATTEMPTS_OPEN("An empty lookup never closes a recorded attempt.", SLOW_PROVIDER),
+  NOT_FOUND_WAITS_FOR_SENDER("notFound closes a loss only once its sender has ended.", FAILOVER),
+  RULED_OUT_WAITS_FOR_SENDER("ruledOut counts only once the sender has ended."),
+  RULED_OUT_COUNTS_ONCE("ruledOut closes recorded attempts once in a job's life.", FALSE_RULED_OUT),
+  PENDING_LOOKUP_OPENS_OPERATION(
+      "An operation that a lookup finds processing is open.", PENDING_LOOKUPS, MISTAKES),
   RETRY_ONLY_IF_SAFE("An operator can retry an ambiguous job only if repeating is safe."),
   RETRY_KEEPS_GENERATION("A retried job continues the lease generation from its last permit."),
   RESTORED_IS_AMBIGUOUS("An epoch rotation is recorded as a failover."),

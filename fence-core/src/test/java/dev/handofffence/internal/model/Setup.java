@@ -34,11 +34,20 @@ record Setup(Contract contract, int claims, int faults, Set<Feature> features) {
     LOSSLESS_FAILOVER,
     /** The job is enqueued with a start time in the future. */
     START_TIME,
-    /**
-     * An operator or reconciler may wrongly declare that the effect did not happen or that no data
-     * was lost.
-     */
+    /** An operator may wrongly declare that the effect did not happen or that no data was lost. */
     MISTAKES,
+    /**
+     * The reconciler may answer {@code notFound} although a request has had, or will have, an
+     * effect.
+     */
+    SLOW_PROVIDER,
+    /**
+     * The reconciler may answer {@code ruledOut} although a request has had, or will have, an
+     * effect.
+     */
+    FALSE_RULED_OUT,
+    /** The reconciler may find an operation that is still processing. */
+    PENDING_LOOKUPS,
     /** The store may be restored from a backup. */
     RESTORE
   }

@@ -32,6 +32,7 @@ final class Tables {
     RECONCILIATION_REQUIRED,
     MANUAL_RESOLUTION,
     AWAITING_OUTCOME,
+    NOT_FOUND,
     SCOPE_DISABLED
   }
 
@@ -87,6 +88,15 @@ final class Tables {
     RULED_OUT
   }
 
+  /** An operation that a lookup has found processing, and that no attempt has named. */
+  enum Found {
+    NONE,
+    OPEN,
+    /** A webhook has reported its outcome. Used only in {@link ConformanceTest}. */
+    FINISHED
+  }
+
+  private static final Found[] FOUND_STATES = Found.values();
   private static final Work[] WORK_STATES = Work.values();
   private static final Dispatch[] DISPATCH_STATES = Dispatch.values();
   private static final Permit[] PERMIT_STATES = Permit.values();
@@ -136,6 +146,17 @@ final class Tables {
 
   /** An operator has found no effect, and no attempt has ended since. */
   boolean ruledOutByOperator;
+
+  /** A reconciler's {@code ruledOut} has closed a recorded attempt. */
+  boolean ruledOutByReconciler;
+
+  /**
+   * Has the bit of each generation that a lookup has missed since its last report. This decides
+   * only the suspension reason, so it is not part of the packed state.
+   */
+  int missed;
+
+  Found found = Found.NONE;
 
   /** The facts have contradicted each other. */
   boolean conflict;
@@ -225,6 +246,9 @@ final class Tables {
     copy.needsReview = needsReview;
     copy.resolvedAsApplied = resolvedAsApplied;
     copy.ruledOutByOperator = ruledOutByOperator;
+    copy.ruledOutByReconciler = ruledOutByReconciler;
+    copy.missed = missed;
+    copy.found = found;
     copy.conflict = conflict;
     copy.claimsBeforeLoss = claimsBeforeLoss;
     copy.possibleDuplicate = possibleDuplicate;
@@ -269,6 +293,8 @@ final class Tables {
     needsReview = bits.flag(needsReview);
     resolvedAsApplied = bits.flag(resolvedAsApplied);
     ruledOutByOperator = bits.flag(ruledOutByOperator);
+    ruledOutByReconciler = bits.flag(ruledOutByReconciler);
+    found = bits.constant(found, FOUND_STATES, 1);
     conflict = bits.flag(conflict);
     claimsBeforeLoss = bits.number(claimsBeforeLoss, 3);
     windowIsTooLong = bits.flag(windowIsTooLong);
@@ -289,6 +315,23 @@ final class Tables {
 
   boolean isFailedOrCanceled() {
     return work == Work.FAILED || work == Work.CANCELED;
+  }
+
+  boolean hasOpenLoss() {
+    return failoverLoss || restoreLoss;
+  }
+
+  boolean hasOpenOperation() {
+    return has(Permit.ACCEPTED) || found == Found.OPEN;
+  }
+
+  /** Returns the bit of each generation whose request is unanswered and open. */
+  int unanswered() {
+    int generations = 0;
+    for (int i = 0; i < permits.length; i++) {
+      generations |= permits[i] == Permit.UNANSWERED ? 1 << i : 0;
+    }
+    return generations;
   }
 
   boolean isScheduled() {
@@ -421,6 +464,9 @@ final class Tables {
         + (has(Permit.ACCEPTED) || has(Permit.DECLINED) || has(Permit.APPLIED) ? lateReports : 0)
         + resolvedAsApplied
         + ruledOutByOperator
+        + ruledOutByReconciler
+        + missed
+        + found
         + hasHandoff()
         + leaseExpired
         + deadlinePassed

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.model;
 
+import dev.handofffence.internal.model.Tables.Found;
 import static dev.handofffence.internal.model.Tables.Dispatch.ABSENT;
 import static dev.handofffence.internal.model.Tables.Dispatch.LEASED;
 import static dev.handofffence.internal.model.Tables.Dispatch.READY;
@@ -7,6 +8,7 @@ import static dev.handofffence.internal.model.Tables.Dispatch.SUSPENDED;
 
 import dev.handofffence.internal.model.Contract.Safety;
 import dev.handofffence.internal.model.Tables.Dispatch;
+import dev.handofffence.internal.model.Tables.Found;
 import dev.handofffence.internal.model.Tables.Permit;
 import dev.handofffence.internal.model.Tables.Reason;
 import dev.handofffence.internal.model.Tables.Webhook;
@@ -82,7 +84,9 @@ final class Transitions {
   }
 
   private boolean mayHaveEffect(Tables tables) {
-    return tables.count(Permit::mayHaveEffect) > 0 || tables.failoverLoss || tables.restoreLoss;
+    return tables.count(Permit::mayHaveEffect) > 0
+        || tables.hasOpenLoss()
+        || tables.hasOpenOperation();
   }
 
   private boolean explainsWebhook(Tables tables) {
@@ -157,6 +161,7 @@ final class Transitions {
   /** Stores an attempt's report. The answer to a keyed request also answers the earlier ones. */
   private void setReport(Tables tables, int generation, Permit report) {
     tables.permits[generation] = report;
+    tables.missed &= ~(1 << generation);
 
     boolean isAnswer = report == Permit.ACCEPTED || report == Permit.REJECTED;
     if (isAnswer && contract.safety() == Safety.PROVIDER_KEYED) {
@@ -247,7 +252,7 @@ final class Transitions {
   boolean refusesHandoff(Tables tables) {
     return tables.rejected
         || (hasSuccess(tables) && has(Rule.SUCCESS_REFUSES_HANDOFF))
-        || (tables.has(Permit.ACCEPTED) && has(Rule.PENDING_REFUSES_HANDOFF))
+        || (tables.hasOpenOperation() && has(Rule.PENDING_REFUSES_HANDOFF))
         || (tables.has(Permit.UNANSWERED) && !contract.isRepeatable());
   }
 
@@ -260,12 +265,18 @@ final class Transitions {
             endOperation(tables, Permit.COMPLETED);
           } else {
             tables.webhook = Webhook.REPORTED;
+            tables.found = tables.found == Found.NONE ? Found.NONE : Found.FINISHED;
           }
         });
   }
 
   /** Records a webhook's rejection of the open operation. */
   void decline(Tables tables) {
+    if (tables.found == Found.OPEN) {
+      // Nothing says which request created this operation, so all of them stay open.
+      addEvidence(tables, () -> tables.found = Found.FINISHED);
+      return;
+    }
     addEvidence(
         tables,
         () -> {
@@ -338,6 +349,54 @@ final class Transitions {
     if (tables.dispatch == LEASED) {
       endClaim(tables, Exit.LOST);
     } else {
+      update(tables, Cause.REPORT);
+    }
+  }
+
+  // Reconcilers
+
+  boolean mayLookUp(Tables tables) {
+    return tables.dispatch == SUSPENDED
+        && isAmbiguous(tables)
+        && !hasSuccess(tables)
+        && contract.safety() != Safety.MANUAL_RESOLUTION;
+  }
+
+  /** Records an empty lookup that began after the senders had ended and the delay had passed. */
+  void answerNotFound(Tables tables) {
+    if (tables.hasOpenOperation()) {
+      return;
+    }
+    tables.failoverLoss = false;
+    tables.restoreLoss = false;
+    tables.missed = tables.unanswered();
+    if (!has(Rule.NOT_FOUND_KEEPS_ATTEMPTS_OPEN)) {
+      ruleOutRequests(tables);
+    }
+    update(tables, Cause.RESOLUTION);
+  }
+
+  /**
+   * Records, after the same waits, that the application vouches that no request can take effect.
+   */
+  void answerRuledOut(Tables tables) {
+    if (tables.ruledOutByReconciler && has(Rule.RULED_OUT_COUNTS_ONCE)) {
+      answerNotFound(tables);
+    } else if (!tables.hasOpenOperation()) {
+      tables.ruledOutByReconciler |= tables.has(Permit.UNANSWERED);
+      ruleOutRequests(tables);
+      update(tables, Cause.RESOLUTION);
+    }
+  }
+
+  /**
+   * Records an operation that is still processing. It closes no request, and reopens no operation.
+   */
+  void answerPending(Tables tables) {
+    if (!tables.hasOpenOperation()
+        && tables.found == Found.NONE
+        && has(Rule.PENDING_LOOKUP_OPENS_OPERATION)) {
+      tables.found = Found.OPEN;
       update(tables, Cause.REPORT);
     }
   }
@@ -464,7 +523,7 @@ final class Transitions {
   /** Returns whether the job can be resolved as not applied. */
   boolean mayRuleOut(Tables tables) {
     return mayResolve(tables)
-        && !(tables.has(Permit.ACCEPTED) && has(Rule.OPEN_OPERATION_IS_NOT_RULED_OUT));
+        && !(tables.hasOpenOperation() && has(Rule.OPEN_OPERATION_IS_NOT_RULED_OUT));
   }
 
   void resolveApplied(Tables tables) {
@@ -484,7 +543,7 @@ final class Transitions {
   /** Returns whether a retry is allowed that includes canceled and rejected jobs. */
   boolean mayRetry(Tables tables) {
     boolean isWaiting =
-        (tables.dispatch == READY || tables.dispatch == SUSPENDED) && !tables.has(Permit.ACCEPTED);
+        (tables.dispatch == READY || tables.dispatch == SUSPENDED) && !tables.hasOpenOperation();
     boolean isSafe =
         !isAmbiguous(tables) || contract.isRepeatable() || !has(Rule.RETRY_ONLY_IF_SAFE);
     return !tables.scopeDisabled
@@ -537,7 +596,7 @@ final class Transitions {
       finish(tables, Work.SUCCEEDED);
     } else if (hasSuccess(tables)) {
       writeDispatch(tables, SUSPENDED, Reason.MANUAL_RESOLUTION);
-    } else if (tables.has(Permit.ACCEPTED)) {
+    } else if (tables.hasOpenOperation()) {
       writeDispatch(tables, SUSPENDED, Reason.AWAITING_OUTCOME);
     } else if (tables.cancelRequested || tables.rejected) {
       stop(tables, cause, tables.cancelRequested ? Work.CANCELED : Work.FAILED);
@@ -568,7 +627,8 @@ final class Transitions {
     } else if (tables.reason != Reason.SCOPE_DISABLED || cause != Cause.REPORT) {
       Reason reason =
           missesWindow(tables) ? Reason.RECONCILIATION_REQUIRED : contract.safety().suspendReason;
-      writeDispatch(tables, SUSPENDED, reason);
+      boolean isNotFound = !tables.hasOpenLoss() && (tables.unanswered() & ~tables.missed) == 0;
+      writeDispatch(tables, SUSPENDED, isNotFound ? Reason.NOT_FOUND : reason);
     }
   }
 

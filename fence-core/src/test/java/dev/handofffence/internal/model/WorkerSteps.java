@@ -221,6 +221,12 @@ final class WorkerSteps extends Steps {
     }
     boolean isDeduplicated = setup.contract().isRepeatable() && !next.tables.windowPassed;
     next.expect(next.effects == 0 || isDeduplicated || next.hasMistake, Invariant.NO_SECOND_EFFECT);
+    next.expect(
+        next.effects < 2
+            || setup.contract().isRepeatable()
+            || setup.has(Feature.MISTAKES)
+            || next.isRestored,
+        Invariant.NO_THIRD_EFFECT);
     next.effects = Math.min(2, next.effects + 1);
     exitWith(exit).apply(next, self);
   }

@@ -176,8 +176,7 @@ record ErraticExecutor(
 
   /**
    * Queries the provider and the ledger, and randomly fails or hangs. A suspended job without a
-   * committed handoff is reported as not applied, because its attempts have sent nothing and can no
-   * longer send.
+   * committed handoff is ruled out, because its attempts have sent nothing and can no longer send.
    */
   @Override
   public Evidence<String> reconcile(Work<String, String> work, CancellationToken cancellation)

@@ -23,8 +23,9 @@ import org.jooq.impl.DSL;
 
 /**
  * The application's contracts and workers. They have default settings, except that the provider
- * shows a charge at once. Orders alternate between the contracts. One in 25 is not authorized, and
- * the provider declines another.
+ * shows a charge at once and queues no request, so the reconciler can answer {@code ruledOut}.
+ * Orders alternate between the contracts. One in 25 is not authorized, and the provider declines
+ * another.
  */
 final class Payments {
 
@@ -116,7 +117,7 @@ final class Payments {
                   (job, token) ->
                       call(provider, "find/" + job.providerKey(), () -> {})
                           ? Evidence.applied("charged")
-                          : Evidence.notFound())
+                          : Evidence.ruledOut())
               : definition);
     }
     return worker;

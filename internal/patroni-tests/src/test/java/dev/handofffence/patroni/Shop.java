@@ -237,16 +237,14 @@ final class Shop implements AutoCloseable {
         .anyMatch(c -> c.order() >= fromOrder && Payments.contractOf(c.order()).equals(contract));
   }
 
-  /**
-   * Lookups must settle their jobs, unless the application denies a resend. The attempt that they
-   * have missed then stays open and needs an operator (protocol, "The resend").
-   */
+  /** Lookups must settle their jobs, unless a second attempt is unanswered and is not found. */
   private boolean isIdle() {
     return db.fetch(
             """
-            SELECT 1 FROM durable.work_state
+            SELECT 1 FROM durable.work_state w
             WHERE state IN ('ready', 'leased') OR state = 'suspended' AND contract_name = 'lookup'
-              AND (reason = 'not_found' AND attempt_code = 'denied' AND needs_attention) IS NOT TRUE
+              AND (reason = 'not_found' AND needs_attention
+                   AND (SELECT count(*) FROM durable.permit p WHERE p.work_id = w.work_id) > 1) IS NOT TRUE
             UNION ALL SELECT 1 FROM durable.completion_event
             """)
         .isEmpty();

@@ -238,12 +238,17 @@ sealed interface Fact {
     }
   }
 
-  /**
-   * A lookup found no effect.
-   *
-   * @param isProof false if the reconciler has only found nothing
-   */
-  record EmptyLookup(Instant at, boolean isProof) implements Fact {}
+  /** A lookup found no effect. */
+  record EmptyLookup(Instant at, Answer answer) implements Fact {
+
+    /** The answers, starting with the one that permits the least. */
+    enum Answer {
+      NOT_FOUND,
+      RULED_OUT,
+      /** An operator's finding, or the provider's rejection. */
+      DECISION
+    }
+  }
 
   /**
    * A claim whose last report says that it may have sent.

@@ -1,9 +1,11 @@
 package dev.handofffence.testing.history;
 
+import dev.handofffence.testing.history.Fact.EmptyLookup.Answer;
 import dev.handofffence.testing.history.Fact.Canceled;
 import dev.handofffence.testing.history.Fact.Completion;
 import dev.handofffence.testing.history.Fact.Dispatch;
 import dev.handofffence.testing.history.Fact.Effect;
+import dev.handofffence.testing.history.Fact.EmptyLookup.Answer;
 import dev.handofffence.testing.history.Fact.Enqueued;
 import dev.handofffence.testing.history.Fact.Evidence;
 import dev.handofffence.testing.history.Fact.Finished;
@@ -497,16 +499,23 @@ public enum Rule {
           .filter(
               pair -> !work.isReleasedForItsDeclaration(pair.next()) && !work.isReopenedAfter(pair))
           .filter(pair -> !work.has(WrongResolution.class))
-          .filter(pair -> !work.isMissedBetween(pair.first().at(), pair.next().at()))
           .map(ConsecutiveClaims::next);
     }
   },
 
-  /** Detects a second request that only an empty lookup has permitted. */
-  ONE_RESEND("permits one more request in the job's life") {
+  /** Detects a repeated request that only an empty lookup has permitted. */
+  NOT_FOUND_PERMITS_NO_REPEAT("The job needs attention, and lookups continue.") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
-      return work.resends().skip(1);
+      return work.repeatsAfter(Answer.NOT_FOUND);
+    }
+  },
+
+  /** Detects a job that a reconciler's {@code ruledOut} has let repeat a request more than once. */
+  RULED_OUT_COUNTS_ONCE("Once in the job's life") {
+    @Override
+    Stream<? extends Fact> findViolations(WorkHistory work) {
+      return work.repeatsAfter(Answer.RULED_OUT).skip(1);
     }
   },
 
@@ -522,7 +531,7 @@ public enum Rule {
 
   /** Detects a second effect of a job that is unsafe to repeat. */
   NO_SECOND_EFFECT(
-      "`notApplied` must mean that the effect has not happened and can no longer happen.") {
+      "`ruledOut` must mean that the effect has not happened and can no longer happen.") {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.all(Effect.class).skip(1).filter(second -> !work.isRepeatable());

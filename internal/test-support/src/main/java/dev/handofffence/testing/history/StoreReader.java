@@ -1,8 +1,10 @@
 package dev.handofffence.testing.history;
 
+import dev.handofffence.testing.history.Fact.EmptyLookup.Answer;
 import dev.handofffence.testing.history.Fact.Completion;
 import dev.handofffence.testing.history.Fact.Contract;
 import dev.handofffence.testing.history.Fact.Dispatch;
+import dev.handofffence.testing.history.Fact.EmptyLookup.Answer;
 import dev.handofffence.testing.history.Fact.EpochActivated;
 import dev.handofffence.testing.history.Fact.Event;
 import dev.handofffence.testing.history.Fact.Finished;
@@ -141,7 +143,9 @@ final class StoreReader {
 
   private static final String EMPTY_LOOKUPS =
       """
-      SELECT *, kind <> 'not_found' AS is_proof FROM durable.outcome
+      SELECT *, CASE WHEN source = 'operator' OR kind = 'rejected' THEN 'DECISION'
+                     WHEN kind = 'not_found' THEN 'NOT_FOUND' ELSE 'RULED_OUT' END AS answer
+      FROM durable.outcome
       WHERE kind IN ('not_found', 'absent', 'rejected') AND reference IS NULL AND source IN ('reconciler', 'operator')
       """;
 
@@ -201,7 +205,10 @@ final class StoreReader {
     forEachRow(
         EMPTY_LOOKUPS,
         row ->
-            add(row, new Fact.EmptyLookup(time(row, "recorded_at"), row.getBoolean("is_proof"))));
+            add(
+                row,
+                new Fact.EmptyLookup(
+                    time(row, "recorded_at"), Answer.valueOf(row.getString("answer")))));
     forEachRow(
         REQUESTS,
         row ->

@@ -1,9 +1,12 @@
 package dev.handofffence.testing.history;
 
+import java.util.Optional;
+import dev.handofffence.testing.history.Fact.EmptyLookup.Answer;
 import dev.handofffence.testing.history.Fact.Contract;
 import dev.handofffence.testing.history.Fact.Declared;
 import dev.handofffence.testing.history.Fact.Dispatch;
 import dev.handofffence.testing.history.Fact.Effect;
+import dev.handofffence.testing.history.Fact.EmptyLookup.Answer;
 import dev.handofffence.testing.history.Fact.Enqueued;
 import dev.handofffence.testing.history.Fact.EpochActivated;
 import dev.handofffence.testing.history.Fact.Event;
@@ -19,6 +22,7 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -338,26 +342,24 @@ record WorkHistory(UUID id, List<Fact> facts) {
             .anyMatch(earlier -> declared(claim.generation()).anyMatch(earlier::differsFrom));
   }
 
-  /** Returns whether a reconciler found nothing in this interval. */
-  boolean isMissedBetween(Instant from, Instant until) {
-    return emptyLookups(from, until).anyMatch(lookup -> !lookup.isProof());
-  }
-
-  private Stream<Fact.EmptyLookup> emptyLookups(Instant from, Instant until) {
+  /** Returns the answer in this interval that permits the most. */
+  private Optional<Answer> strongestAnswer(Instant from, Instant until) {
     return all(Fact.EmptyLookup.class)
-        .filter(lookup -> lookup.at().isAfter(from) && !lookup.at().isAfter(until));
+        .filter(lookup -> lookup.at().isAfter(from) && !lookup.at().isAfter(until))
+        .map(Fact.EmptyLookup::answer)
+        .max(Comparator.naturalOrder());
   }
 
-  /** Returns the requests that repeated an unanswered one with neither a proof nor a live key. */
-  Stream<Fact.Request> resends() {
+  /** Returns the requests that repeated an unanswered one with only this answer and no live key. */
+  Stream<Fact.Request> repeatsAfter(Answer answer) {
     List<Fact.Request> requests =
         all(Fact.Request.class).sorted(Comparator.comparing(Fact.Request::generation)).toList();
     return IntStream.range(1, requests.size())
-        .filter(i -> isResend(requests.get(i - 1), requests.get(i)))
+        .filter(i -> reliesOn(answer, requests.get(i - 1), requests.get(i)))
         .mapToObj(requests::get);
   }
 
-  private boolean isResend(Fact.Request first, Fact.Request next) {
+  private boolean reliesOn(Answer answer, Fact.Request first, Fact.Request next) {
     boolean isProtected =
         declared(first.generation())
             .anyMatch(
@@ -367,8 +369,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
                             || next.at().isBefore(first.at().plus(each.window()))));
     return !first.isAnswered()
         && !isProtected
-        && isMissedBetween(first.at(), next.at())
-        && emptyLookups(first.at(), next.at()).noneMatch(Fact.EmptyLookup::isProof);
+        && strongestAnswer(first.at(), next.at()).equals(Optional.of(answer));
   }
 
   /** Returns whether the first attempt reported, after the second claim, that it may have sent. */
@@ -398,7 +399,6 @@ record WorkHistory(UUID id, List<Fact> facts) {
     Stream<Instant> windowEnds =
         permits("unresolved")
             .filter(first -> first.generation() < repeat.generation())
-            .filter(first -> !isMissedBetween(first.at(), repeat.at()))
             .flatMap(
                 first ->
                     Stream.concat(declared(first.generation()), declared(repeat.generation()))

@@ -1,5 +1,6 @@
 package dev.handofffence.testing.history;
 
+import dev.handofffence.testing.history.Fact.EmptyLookup.Answer;
 import static dev.handofffence.testing.history.HistoryBuilder.ALICE;
 import static dev.handofffence.testing.history.HistoryBuilder.BOB;
 import static dev.handofffence.testing.history.HistoryBuilder.WORK;
@@ -21,6 +22,7 @@ import dev.handofffence.testing.history.Fact.Canceled;
 import dev.handofffence.testing.history.Fact.Completion;
 import dev.handofffence.testing.history.Fact.Dispatch;
 import dev.handofffence.testing.history.Fact.Effect;
+import dev.handofffence.testing.history.Fact.EmptyLookup.Answer;
 import dev.handofffence.testing.history.Fact.Enqueued;
 import dev.handofffence.testing.history.Fact.EpochActivated;
 import dev.handofffence.testing.history.Fact.Event;
@@ -186,9 +188,10 @@ class RuleTest {
         ambiguous("reconcile_before_retry").and(permit(2, 2, "unresolved", 160, 200)),
         ambiguous("provider_keyed").and(permit(2, 2, "unresolved", 160, 200)));
     rule(
-        Rule.ONE_RESEND,
-        sentThrice(new Fact.EmptyLookup(at(250), false)),
-        sentThrice(new Fact.EmptyLookup(at(250), true)));
+        Rule.NOT_FOUND_PERMITS_NO_REPEAT,
+        sentThrice(Answer.NOT_FOUND),
+        sentThrice(Answer.DECISION));
+    rule(Rule.RULED_OUT_COUNTS_ONCE, sentThrice(Answer.RULED_OUT), sentThrice(Answer.DECISION));
     rule(
         Rule.REPEAT_FITS_THE_WINDOW,
         ambiguous("provider_keyed").and(permit(2, 2, "unresolved", 5_010, 5_100)),
@@ -417,13 +420,14 @@ class RuleTest {
     assertThat(violates(Rule.AMBIGUOUS_EFFECT_IS_NOT_REPEATED, job)).isEqualTo(isViolation);
   }
 
-  private static HistoryBuilder sentThrice(Fact secondLookup) {
+  private static HistoryBuilder sentThrice(Answer second) {
     return ambiguous("reconcile_before_retry")
         .and(
             new Fact.Request(at(10), 1, false),
-            new Fact.EmptyLookup(at(150), false),
+            new Fact.EmptyLookup(at(150), Answer.RULED_OUT),
             new Fact.Request(at(160), 2, false),
-            secondLookup,
+            new Fact.EmptyLookup(at(240), Answer.NOT_FOUND),
+            new Fact.EmptyLookup(at(250), second),
             new Fact.Request(at(260), 3, false));
   }
 

@@ -49,17 +49,18 @@ record Bank(Shop shop) {
    * @throws SocketTimeoutException if the request or its response was lost
    */
   Operation charge(Order order, Request request) throws IOException {
+    shop.repeats.checkRequest(order);
     if (isBacklogged(order, request)) {
       throw backlog(order, request);
     }
     Fate fate = shop.hasFaults ? Shop.pick(FATES, order.random) : Fate.ANSWERED;
     shop.journal.log(order, "request to " + request.endpoint() + ": " + fate);
     shop.journal.count("requests");
-    shop.resends.checkRequest(order);
+
     if (fate == Fate.REFUSED) {
       throw new ConnectException();
     } else if (fate == Fate.REQUEST_LOST) {
-      shop.resends.noteUnanswered(order);
+      shop.repeats.noteUnanswered(order);
       throw new SocketTimeoutException();
     }
     Operation operation =
@@ -68,7 +69,7 @@ record Bank(Shop shop) {
       shop.webhooks.deliverNow(order, operation);
     }
     if (fate == Fate.RESPONSE_LOST || (operation.answersWithError && shop.hasFaults)) {
-      shop.resends.noteUnanswered(order);
+      shop.repeats.noteUnanswered(order);
       throw new SocketTimeoutException();
     }
     return operation;
@@ -78,8 +79,7 @@ record Bank(Shop shop) {
   private boolean isBacklogged(Order order, Request request) {
     return shop.hasFaults
         && request.endpoint().safety() == ProviderSafety.RECONCILE_BEFORE_RETRY
-        && order.attempts.get() == 1
-        && order.random.nextInt(6) == 0;
+        && order.random.nextInt(order.attempts.get() == 1 ? 6 : 3) == 0;
   }
 
   /** Pays without a response or a webhook, and hides the payment for longer than declared. */
@@ -88,7 +88,7 @@ record Bank(Shop shop) {
         order.records.create(request, shop.now(), Collections.max(SEARCH_LAGS), Status.PAID);
     shop.journal.log(order, "request to " + request.endpoint() + ": backlogged as " + operation);
     shop.journal.count("requests");
-    shop.resends.noteUnanswered(order);
+    shop.repeats.noteUnanswered(order);
     return new SocketTimeoutException();
   }
 

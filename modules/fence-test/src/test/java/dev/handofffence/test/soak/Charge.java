@@ -1,5 +1,6 @@
 package dev.handofffence.test.soak;
 
+import java.util.function.BooleanSupplier;
 import dev.handofffence.Handoff;
 import dev.handofffence.LookupDelay;
 import dev.handofffence.ProviderAdapter;
@@ -76,13 +77,14 @@ record Charge(Shop shop, Deployment deployment, Endpoint endpoint, StalledWorker
       order.meet(endpoint);
       order.endpoints.add(endpoint);
       shop.failovers.noteClaim(order, endpoint);
+      Client client = Client.of(shop, order, shop.failovers.losesThisCommit());
       stall.at(Point.BEFORE_HANDOFF, order);
       boolean wasCanceled = order.isCanceled();
       WorkExit<String> exit =
           handoff
               .ifThrown(ConnectException.class, e -> WorkExit.retryBeforeEffect("refused"))
               .ifThrown(SocketTimeoutException.class, e -> WorkExit.ambiguous("timeout"))
-              .thenSend(key -> send(order, key, wasCanceled));
+              .thenSend(key -> send(client, order, key, wasCanceled));
       shop.journal.log(order, "the attempt returns " + exit.getClass().getSimpleName());
       if (exit instanceof WorkExit.Ambiguous || exit instanceof WorkExit.Pending) {
         order.mark(Told.Mark.REPORTED_LATE, order.has(Told.Mark.FINISHED_WITHOUT_EFFECT));
@@ -102,15 +104,14 @@ record Charge(Shop shop, Deployment deployment, Endpoint endpoint, StalledWorker
     return true;
   }
 
-  private WorkExit<String> send(Order order, UUID key, boolean wasCanceled) throws IOException {
+  private WorkExit<String> send(Client client, Order order, UUID key, boolean wasCanceled)
+      throws IOException {
     shop.oracle.checkSend(order, wasCanceled);
     Operation operation =
-        Client.of(shop, order)
-            .send(order, endpoint, key, () -> stall.at(Point.BEFORE_WRITE, order));
+        client.send(order, endpoint, key, () -> stall.at(Point.BEFORE_WRITE, order));
     Status status = operation.status;
     if (stall.at(Point.AFTER_RESPONSE, order) && status == Status.PAID) {
       order.tell(told -> told.withSuccess(operation));
-      shop.resends.noteSuccess(order);
     }
     String reference = operation.reference;
     return switch (status) {

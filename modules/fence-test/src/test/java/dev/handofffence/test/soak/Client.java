@@ -14,14 +14,15 @@ import java.util.function.BooleanSupplier;
  *
  * @param maxRequests how many requests one send can make. The client repeats a request by itself if
  *     it gets no response, and reports only the fate of the last one.
+ * @param isLost whether a failover has lost the record of the attempt
  */
-record Client(Shop shop, int maxRequests) {
+record Client(Shop shop, int maxRequests, BooleanSupplier isLost) {
 
   private static final Duration SEND_TIME_LIMIT = Duration.ofSeconds(10);
 
   /** Returns the client with which an order is sent. */
-  static Client of(Shop shop, Order order) {
-    return new Client(shop, order.random.nextInt(3) == 0 ? 3 : 1);
+  static Client of(Shop shop, Order order, BooleanSupplier isLost) {
+    return new Client(shop, order.random.nextInt(3) == 0 ? 3 : 1, isLost);
   }
 
   /**
@@ -37,7 +38,7 @@ record Client(Shop shop, int maxRequests) {
       SendCheck check = SendCheck.current();
       check.begin();
       check.verify();
-      Request request = new Request(endpoint, providerKey, shop.now());
+      Request request = new Request(endpoint, providerKey, shop.now(), isLost);
       try {
         if (!beforeWrite.getAsBoolean()) {
           throw new SocketTimeoutException();

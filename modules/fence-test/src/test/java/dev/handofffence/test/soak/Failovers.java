@@ -1,5 +1,7 @@
 package dev.handofffence.test.soak;
 
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
 import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
@@ -18,6 +20,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 
 /**
  * Promotes real standbys. When that loses commits, this class resets what the store was {@link
@@ -36,6 +40,7 @@ final class Failovers {
   private final Map<Order, Set<Endpoint>> unrecorded = new ConcurrentHashMap<>();
 
   private volatile boolean isReplicationStopped;
+  private final AtomicInteger promotions = new AtomicInteger();
 
   Failovers(Shop shop) {
     this.shop = shop;
@@ -51,6 +56,13 @@ final class Failovers {
     } else if (!order.deployment.hasRunIn(order.scope)) {
       unrecorded.computeIfAbsent(order, key -> ConcurrentHashMap.newKeySet()).add(endpoint);
     }
+  }
+
+  /** Returns a condition that becomes true when a failover loses what has just been committed. */
+  BooleanSupplier losesThisCommit() {
+    boolean isUnreplicated = isReplicationStopped;
+    int earlierPromotions = promotions.get();
+    return () -> isUnreplicated && promotions.get() > earlierPromotions;
   }
 
   /** Promotes a standby that has every commit. After some traffic, the operator confirms that. */
@@ -144,10 +156,11 @@ final class Failovers {
     shop.journal.count("failovers, " + kind);
     exposeOrders();
     shop.stalledWorkers.forEach(StalledWorker::disconnect);
+    promotions.incrementAndGet();
     shop.database.failOver();
     isReplicationStopped = false;
     shop.orders().forEach(order -> order.reset(Optional.ofNullable(replicated.get(order))));
-    shop.orders().stream().filter(order -> order.hasLostAttempt).forEach(shop.resends::forget);
+    shop.orders().stream().filter(order -> order.hasLostAttempt).forEach(shop.repeats::forget);
     unrecorded.forEach((order, endpoints) -> order.forgottenEndpoints.addAll(endpoints));
     replicated.clear();
     unrecorded.clear();

@@ -1,14 +1,23 @@
 package dev.handofffence.test.soak;
 
-import dev.handofffence.ProviderSafety;
 
 /**
- * The cases in which a slow request or a failover that loses commits can cause a second charge or a
- * wrong effect. They are documented in docs/guarantees.md, so the oracle tolerates and counts them.
+ * The cases in which a false {@code ruledOut} or a failover that loses commits can cause a second
+ * charge or a wrong effect. They are documented in docs/guarantees.md, so the oracle tolerates and
+ * counts them.
  */
 enum KnownLimit {
-  /** A lookup missed a request that took longer than the declared delay to become visible. */
-  SLOW_REQUEST,
+  /**
+   * The reconciler answered {@code ruledOut} for a request that took longer than the declared delay
+   * to become visible.
+   */
+  FALSE_RULED_OUT,
+
+  /**
+   * A failover lost the record of an attempt, and a lookup missed its request, which took longer
+   * than the declared delay to become visible.
+   */
+  SLOW_LOST_REQUEST,
 
   /**
    * A failover lost a job that had charged the customer, and the application enqueued it again only
@@ -31,16 +40,5 @@ enum KnownLimit {
    * A worker started, charged the customer and died within the interval that a failover lost. The
    * other workers lost nothing and confirmed, so the job ran as if for the first time.
    */
-  UNKNOWN_WORKER;
-
-  /** Returns whether the job can also report no effect, in addition to charging twice. */
-  boolean canHideACharge(Order order) {
-    if (this == SLOW_REQUEST) {
-      // Without a key, an empty lookup alone never rules out an attempt that the store knows of.
-      return !order.deployment.isAlways(ProviderSafety.RECONCILE_BEFORE_RETRY)
-          || order.hasLostAttempt
-          || !order.records.all().stream().allMatch(Operation::isLive);
-    }
-    return true;
-  }
+  UNKNOWN_WORKER
 }

@@ -18,12 +18,18 @@ enum Mutation {
   NO_HANDOFF_RECORD("lifecycle/Permit", "return handedOff ||", "return true ||"),
   LATE_EVIDENCE_DISCARDED("lifecycle/Cause", "!to.add(report(", "true || !to.add(report("),
   NO_DESTINATION("lifecycle/Declaration", "return destination == null", "return true"),
-  REJECTION_IS_PROOF("reconcile/ReconciliationWriter", "isProof = !isRejection && ", "isProof = "),
+  NO_LOOKUP_DELAY("lifecycle/Lookup", "return beganAt.isBefore(provesFrom)", "return false"),
+  REJECTION_CLOSES_EVERY_ATTEMPT("lifecycle/Lookup", "(!hasAttempt ||", "(true ||"),
   RECONCILER_ANSWERS_DISCARDED(
       "reconcile/ReconciliationWriter",
-      "if (evidence.isApplied() && evidence.operations()",
-      "if (true) return unchanged(); if (evidence.isApplied() && evidence.operations()"),
-  UNLIMITED_RESENDS("lifecycle/Guesses", "return !later.isLoss()", "return false"),
+      "if (evidence.isPending()",
+      "if (true) return unchanged(); if (evidence.isPending()"),
+  PENDING_ANSWER_DISCARDED(
+      "reconcile/ReconciliationWriter",
+      "if (evidence.isPending()",
+      "if (evidence.isPending()) return unchanged(); if (false"),
+  NOT_FOUND_CLOSES_ATTEMPTS("lifecycle/Fact", "kind != Kind.NOT_FOUND || request.isLoss()", "true"),
+  UNLIMITED_RULED_OUT("lifecycle/Lookup", "!ledger.wasRuledOutByReconciler()", "true"),
   NO_DUPLICATE_DETECTION("lifecycle/Conflicts", "conflicts.findDuplicates();", ""),
   REVERSAL_NEEDS_A_REFERENCE(
       "lifecycle/Ledger", "rejected.stream().anyMatch(each -> !each.isOfAttempt())", "false"),

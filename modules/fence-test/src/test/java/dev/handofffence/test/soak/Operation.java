@@ -1,9 +1,11 @@
 package dev.handofffence.test.soak;
 
+import java.util.function.BooleanSupplier;
 import dev.handofffence.Evidence;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 
 /** A payment that a request has created at a provider. */
 final class Operation {
@@ -37,8 +39,10 @@ final class Operation {
    * A request as the provider sees it.
    *
    * @param sentAt the time at which the request left its sender
+   * @param isLost whether a failover has lost the record of the attempt. Only the oracle knows
+   *     this.
    */
-  record Request(Endpoint endpoint, UUID providerKey, Instant sentAt) {}
+  record Request(Endpoint endpoint, UUID providerKey, Instant sentAt, BooleanSupplier isLost) {}
 
   Operation(String reference, Request request, Instant createdAt, Duration lag, Status status) {
     this.reference = reference;

@@ -1,5 +1,6 @@
 package dev.handofffence.test.soak;
 
+import java.util.Set;
 import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
 import dev.handofffence.Problem;
@@ -15,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * An operator who reports only what the providers' records show, but is otherwise careless. The
@@ -96,6 +98,20 @@ final class Operator {
     }
   }
 
+  /** Tries "not applied" if a lookup has reported an operation that is still processing. */
+  void contradictPendingLookup(Order order, WorkView job) {
+    Set<String> reported = order.told().map(Told::processing).orElse(Set.of());
+    if (order.records.with(Status.PROCESSING).stream()
+        .anyMatch(it -> reported.contains(it.reference))) {
+      shop.journal.countOnce(order, "jobs that a lookup found processing");
+      CommandResult result =
+          shop.operator()
+              .dryRun()
+              .resolve(WorkFilter.byId(job.workId()), Evidence.ruledOut(), AUDIT);
+      shop.journal.require(result.changed() == 0, order, "a pending operation can be ruled out");
+    }
+  }
+
   /** Looks up an order at every provider, and resolves its job if that has been decided. */
   void resolve(Order order, WorkView job) {
     if (!canLookUp(order) || job.state() == WorkState.LEASED) {
@@ -160,7 +176,7 @@ final class Operator {
     shop.journal.log(order, "%s: %s %s, %s".formatted(commands, finding, reference, result));
     if (result.changed() > 0) {
       shop.journal.count(commands);
-      shop.resends.forget(order);
+      shop.repeats.noteDecision(order);
       order.records.with(Status.REVERSED).stream()
           .filter(operation -> operation.reference.equals(reference))
           .forEach(operation -> order.tell(told -> told.withReversal(operation)));

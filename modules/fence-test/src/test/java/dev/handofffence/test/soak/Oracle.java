@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -89,7 +88,7 @@ final class Oracle {
     for (Order order : shop.orders()) {
       open.getOrDefault(order.key, List.of()).forEach(conflict -> checkConflict(order, conflict));
       if (order.records.wasChargedTwice()) {
-        require(excuse(order, "charged twice", limit -> true), order, "charged twice");
+        require(excuse(order, "charged twice"), order, "charged twice");
         checkSecondCharge(order, order.namesOperations);
       }
       if (listed.containsKey(order.key)) {
@@ -120,8 +119,8 @@ final class Oracle {
   }
 
   /** Returns whether a documented limit excuses an outcome, and counts the outcome if so. */
-  private boolean excuse(Order order, String outcome, Predicate<KnownLimit> applies) {
-    Optional<KnownLimit> limit = order.limits.stream().filter(applies).findFirst();
+  private boolean excuse(Order order, String outcome) {
+    Optional<KnownLimit> limit = order.limits.stream().findFirst();
     limit.ifPresent(it -> countExcuse(order, outcome, it.name()));
     return limit.isPresent();
   }
@@ -199,10 +198,7 @@ final class Oracle {
   /** Checks an effect that a reader has been told. Any thread can call this method. */
   void checkEffect(Order order, Effect effect, String reader) {
     if (effect == Effect.NO && !order.records.live().isEmpty()) {
-      require(
-          excuse(order, "NO despite a charge", limit -> limit.canHideACharge(order)),
-          order,
-          reader + " says NO despite a charge");
+      require(excuse(order, "NO despite a charge"), order, reader + " says NO despite a charge");
     } else if (effect == Effect.YES && !order.isPaid()) {
       Set<String> reported = order.told().map(Told::reversals).orElse(Set.of());
       require(

@@ -1,6 +1,8 @@
 package dev.handofffence.test.soak;
 
+import java.util.List;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
@@ -32,8 +34,10 @@ final class Order {
   /** The limits that apply to the order, the earliest first. */
   final Set<KnownLimit> limits = new CopyOnWriteArraySet<>();
 
-  /** Whether a lookup can always prove that nothing was charged, once the faults have ended. */
-  final boolean hasProofOfAbsence;
+  final Reconciler.Vouching vouching;
+
+  /** The number of attempts when the reconciler first answered {@code ruledOut}. */
+  volatile int attemptsAtRuledOut = Integer.MAX_VALUE;
 
   final AtomicInteger attempts = new AtomicInteger();
 
@@ -76,7 +80,7 @@ final class Order {
     this.records = new Records(id);
     this.random = new Random(seed);
     this.namesOperations = random.nextInt(3) > 0;
-    this.hasProofOfAbsence = random.nextInt(3) == 0;
+    this.vouching = Shop.pick(List.of(Reconciler.Vouching.values()), random);
   }
 
   synchronized Optional<Told> told() {

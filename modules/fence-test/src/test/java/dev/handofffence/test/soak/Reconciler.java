@@ -1,5 +1,6 @@
 package dev.handofffence.test.soak;
 
+import java.util.stream.Stream;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.Evidence;
 import dev.handofffence.Work;
@@ -9,12 +10,22 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Looks up a job at one endpoint, and reports what it sees there in any of the permitted ways. */
 record Reconciler(Shop shop, Endpoint endpoint) implements WorkReconciler<String, String> {
 
   /** The lookup delay that the application declares. */
   static final Duration DELAY = Duration.ofMinutes(5);
+
+  /** When the reconciler answers {@code ruledOut} instead of {@code notFound}. */
+  enum Vouching {
+    NEVER,
+    /** Only if nothing is live at the endpoint, and nothing is on its way there. */
+    WITH_PROOF,
+    /** For every empty search. It relies on the library to wait for the sender and the delay. */
+    ALWAYS
+  }
 
   @Override
   public Evidence<String> reconcile(Work<String, String> work, CancellationToken cancellation) {
@@ -28,8 +39,8 @@ record Reconciler(Shop shop, Endpoint endpoint) implements WorkReconciler<String
             .toList();
     if (work.reference().isEmpty()
         && found.stream().noneMatch(Operation::isLive)
-        && missesSlowRequest(order, now)) {
-      order.limits.add(KnownLimit.SLOW_REQUEST);
+        && slowRequests(order, now).anyMatch(each -> each.isLost().getAsBoolean())) {
+      order.limits.add(KnownLimit.SLOW_LOST_REQUEST);
     }
     Evidence<String> evidence = answer(order, found, work.reference().isPresent());
     shop.journal.log(
@@ -51,16 +62,24 @@ record Reconciler(Shop shop, Endpoint endpoint) implements WorkReconciler<String
     } else if (paid.isPresent()) {
       return describe(order, paid.get());
     } else if (found.stream().anyMatch(Operation::isLive)) {
-      return Evidence.unknown();
+      return describe(order, found.stream().filter(Operation::isLive).findFirst().orElseThrow());
     } else if (!found.isEmpty() && (byReference || reportsRejection(order, found))) {
       return describe(order, found.get(found.size() - 1));
     }
-    boolean seeksProof = shop.hasFaults ? order.random.nextInt(4) == 0 : order.hasProofOfAbsence;
-    if (seeksProof && canProveAbsence(order)) {
-      shop.resends.forget(order);
-      return Evidence.ruledOut();
+    return switch (order.vouching) {
+      case NEVER -> Evidence.notFound();
+      case WITH_PROOF -> canProveAbsence(order) ? ruleOut(order) : Evidence.notFound();
+      case ALWAYS -> ruleOut(order);
+    };
+  }
+
+  private Evidence<String> ruleOut(Order order) {
+    if (slowRequests(order, order.lookedUpAt).findAny().isPresent()) {
+      order.limits.add(KnownLimit.FALSE_RULED_OUT);
     }
-    return Evidence.notFound();
+    order.attemptsAtRuledOut = Math.min(order.attemptsAtRuledOut, order.attempts.get());
+    shop.repeats.noteRuledOut(order);
+    return Evidence.ruledOut();
   }
 
   /** A search may omit rejected operations. To omit one that it has shown before is a fault. */
@@ -72,23 +91,28 @@ record Reconciler(Shop shop, Endpoint endpoint) implements WorkReconciler<String
   private Evidence<String> describe(Order order, Operation operation) {
     Evidence<String> outcome = operation.outcome();
     if (operation.status == Status.PROCESSING) {
-      return outcome;
+      if (!order.namesOperations) {
+        return outcome;
+      }
+      order.tell(told -> told.withProcessing(operation));
+      return Evidence.pending(operation.reference, Duration.ofDays(2));
     } else if (operation.status == Status.PAID) {
       order.tell(told -> told.withSuccess(operation));
     } else {
       operation.wasFoundRejected = true;
-      shop.resends.forget(order); // the decline can be the answer to an unanswered request
+      shop.repeats.noteDecision(order);
     }
     return order.namesOperations ? outcome.reference(operation.reference) : outcome;
   }
 
-  private boolean missesSlowRequest(Order order, Instant now) {
+  /** Returns the requests that a search still misses after the declared delay. */
+  private Stream<Operation.Request> slowRequests(Order order, Instant now) {
     return order.records.live().stream()
         .filter(each -> each.request.endpoint().sharesRecordsWith(endpoint))
-        .anyMatch(each -> each.visibleAt.isAfter(now) && each.createdAt.plus(DELAY).isBefore(now));
+        .filter(each -> each.visibleAt.isAfter(now) && each.createdAt.plus(DELAY).isBefore(now))
+        .map(each -> each.request);
   }
 
-  /** Returns whether nothing is live at this endpoint, and nothing is on its way there. */
   private boolean canProveAbsence(Order order) {
     return order.runningAttempts.get() == 0
         && order.records.live().stream()

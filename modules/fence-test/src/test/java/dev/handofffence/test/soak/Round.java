@@ -168,6 +168,7 @@ final class Round {
 
   /** Lets the customer or an operator do something with an order, or nothing. */
   private void actOn(Order order, WorkView job) {
+    operator.contradictPendingLookup(order, job);
     boolean isOpen = !job.state().isTerminal();
     boolean isStopped = job.state() == WorkState.SUSPENDED || (!isOpen && !order.isPaid());
     if (chance(isOpen ? 25 : 200)) {
@@ -226,7 +227,6 @@ final class Round {
     shop.runWorker();
     shop.oracle.check();
     shop.oracle.checkFinished();
-    shop.resends.checkFollowUps();
   }
 
   /** Helps the jobs that need it, and returns whether any job was unfinished. */
@@ -244,8 +244,6 @@ final class Round {
       operator.resolve(order, job);
     } else if (job.state() == WorkState.SUSPENDED) {
       operator.retry(order, job);
-    } else if (job.needsAttention() && new Unattended(shop).cannotResend(order)) {
-      operator.cancel(order, job);
     }
   }
 

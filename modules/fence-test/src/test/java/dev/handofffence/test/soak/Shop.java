@@ -53,7 +53,7 @@ final class Shop {
   final Bank bank = new Bank(this);
   final Webhooks webhooks = new Webhooks(this);
   final Oracle oracle = new Oracle(this);
-  final Resends resends = new Resends(this);
+  final Repeats repeats = new Repeats(this);
   final Failovers failovers = new Failovers(this);
   final List<StalledWorker> stalledWorkers = new ArrayList<>();
 

@@ -10,6 +10,7 @@ import java.util.Set;
  *
  * @param canceled whether the job was canceled, and no operator has overridden that
  * @param startTime the time before which the job must not send
+ * @param processing the references of the operations that a lookup has reported as pending
  * @param successes the references of the operations whose success was reported
  * @param reversals the references of the operations whose reversal was reported
  * @param marks what the oracle has seen of the job
@@ -17,6 +18,7 @@ import java.util.Set;
 record Told(
     boolean canceled,
     Instant startTime,
+    Set<String> processing,
     Set<String> successes,
     Set<String> reversals,
     Set<Mark> marks) {
@@ -36,19 +38,23 @@ record Told(
   }
 
   static Told enqueued(Instant startTime) {
-    return new Told(false, startTime, Set.of(), Set.of(), Set.of());
+    return new Told(false, startTime, Set.of(), Set.of(), Set.of(), Set.of());
   }
 
   Told withCanceled(boolean isCanceled) {
-    return new Told(isCanceled, startTime, successes, reversals, marks);
+    return new Told(isCanceled, startTime, processing, successes, reversals, marks);
+  }
+
+  Told withProcessing(Operation operation) {
+    return new Told(canceled, startTime, plus(processing, operation), successes, reversals, marks);
   }
 
   Told withSuccess(Operation operation) {
-    return new Told(canceled, startTime, plus(successes, operation), reversals, marks);
+    return new Told(canceled, startTime, processing, plus(successes, operation), reversals, marks);
   }
 
   Told withReversal(Operation operation) {
-    return new Told(canceled, startTime, successes, plus(reversals, operation), marks);
+    return new Told(canceled, startTime, processing, successes, plus(reversals, operation), marks);
   }
 
   Told with(Mark mark, boolean isSet) {
@@ -58,7 +64,7 @@ record Told(
     } else {
       all.remove(mark);
     }
-    return new Told(canceled, startTime, successes, reversals, all);
+    return new Told(canceled, startTime, processing, successes, reversals, all);
   }
 
   private static Set<String> plus(Set<String> references, Operation operation) {

@@ -1,6 +1,5 @@
 package dev.handofffence.test.soak;
 
-import static dev.handofffence.ProviderSafety.IDEMPOTENT;
 import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
 
 import dev.handofffence.Effect;
@@ -40,7 +39,7 @@ record Unattended(Shop shop) {
       pass(DAY);
       quiet = states().equals(before) ? quiet + 1 : 0;
     }
-    shop.resends.checkFollowUps();
+
     // An alert must outlast retention, and an operator who clears it without a decision.
     shop.oracle.acknowledgeAll();
     shop.store().purge(Round.RETENTION, Simulation.TIMEOUT);
@@ -155,27 +154,17 @@ record Unattended(Shop shop) {
   /** Whether a job waits for one that needs a person, so that jobs cannot excuse each other. */
   private boolean isBlocked(Order order) {
     return job(order).state() == WorkState.READY
-        && !cannotResend(order)
         && order.orderingKey.isPresent()
         && shop.oracle.openOrders().stream()
             .filter(it -> it.scope.equals(order.scope) && it.orderingKey.equals(order.orderingKey))
-            .anyMatch(it -> job(it).state() == WorkState.SUSPENDED || cannotResend(it));
-  }
-
-  /** Whether an earlier release has permitted a resend that the current one cannot look up. */
-  boolean cannotResend(Order order) {
-    return !order.deployment.reconciles()
-        && job(order).state() == WorkState.READY
-        && job(order).code().equals(Optional.of("lookup_failed"));
+            .anyMatch(it -> job(it).state() == WorkState.SUSPENDED);
   }
 
   /** Returns why neither a worker nor a truthful reconciler can finish an order's job. */
   private Optional<String> obstacle(Order order) {
     Deployment deployment = order.deployment;
     WorkView job = job(order);
-    if (cannotResend(order)) {
-      return Optional.of("a resend needs a lookup, and the release has no reconciler");
-    } else if (job.state() == WorkState.READY || job.state() == WorkState.LEASED) {
+    if (job.state() == WorkState.READY || job.state() == WorkState.LEASED) {
       return Optional.empty();
     } else if (order.endpoints.stream().anyMatch(each -> each.safety() == MANUAL_RESOLUTION)) {
       return Optional.of("the job is resolved manually");
@@ -187,23 +176,30 @@ record Unattended(Shop shop) {
       return Optional.of("a success is disputed");
     } else if (!order.endpoints.stream().allMatch(deployment.endpoint()::sharesRecordsWith)) {
       return Optional.of("the reconciler asks another destination");
-    } else if (hasOnlyGuesses(order)) {
-      return Optional.of("lookups find nothing, and the job may not send again");
+    } else if (hasMissingRequest(order)) {
+      return Optional.of("lookups cannot find an unanswered request");
     } else if (deployment.endpoints.size() > 1 && order.mayHaveLostCommits) {
       return Optional.of("a failover may have lost a request of another release");
     }
     return Optional.empty();
   }
 
-  /** Whether the lookups continue but prove nothing, and the job has stopped or had its resend. */
-  private boolean hasOnlyGuesses(Order order) {
+  /** Whether the lookups continue, but none of their answers may close the job's attempts. */
+  private boolean hasMissingRequest(Order order) {
     int attempts = Math.max(order.attempts.get(), job(order).attempt());
-    return !order.isPaid()
-        && !(order.hasProofOfAbsence && order.records.all().isEmpty())
-        && !order.deployment.isAlways(IDEMPOTENT)
-        && order.wasAuthorized
-        && order.lookedUpAt.isAfter(shop.now().minus(DAY))
-        && (attempts > 1 || order.isCanceled() || attempts >= job(order).maxAttempts());
+    boolean isRuledOut =
+        order.vouching == Reconciler.Vouching.WITH_PROOF
+            && order.records.all().isEmpty()
+            && order.attempts.get() <= order.attemptsAtRuledOut;
+    boolean isRejected =
+        attempts == 1
+            && !order.mayHaveLostCommits
+            && order.records.all().stream().anyMatch(each -> each.wasFoundRejected);
+    return attempts > 0
+        && !order.isPaid()
+        && !isRuledOut
+        && !isRejected
+        && order.lookedUpAt.isAfter(shop.now().minus(DAY));
   }
 
   private boolean isPending(Order order) {
