@@ -5,7 +5,6 @@ import static dev.handofffence.evidence.Shop.ORDER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Effect;
-import dev.handofffence.Evidence;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Application;
@@ -35,7 +34,6 @@ class AwaitedWorkerTest {
     var contract = Shop.contract(RECONCILE_BEFORE_RETRY).leaseDuration(Duration.ofSeconds(2));
     shop.deploy(contract);
     shop.reconciles = true;
-    shop.ifAbsent = Evidence.notFound();
     shop.enqueue(ORDER);
     sender =
         shop.store

@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
 import dev.handofffence.Problem;
+import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkExit;
 import dev.handofffence.evidence.Bank.Reply;
 import dev.handofffence.operator.SuspendReason;
@@ -84,8 +85,11 @@ class PendingLookupTest {
 
   @Test
   void lateExitOfTheAttempt_keepsTheTimeout() {
+    shop.deploy(Shop.contract(ProviderSafety.PROVIDER_KEYED));
     var sender = shop.freezeInSend(ORDER);
-    shop.reconciler = (work, cancellation) -> Evidence.pending("op_1", ofDays(3)); shop.settle();
+    shop.bank.create(ORDER, shop.work(ORDER).providerKey(), Bank.Status.PROCESSING);
+    shop.cancel(ORDER);
+    shop.settle();
     sender.accept(Reply.ACCEPT);
     assertThat(shop.state(ORDER)).isEqualTo(PENDING);
 

@@ -49,9 +49,14 @@ final class Merchant {
   static final AuditInfo AUDIT = AuditInfo.reason("checked").actor("olga");
   static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-  /** SQL that skips the delay before suspended jobs are reconciled. */
+  /** SQL that skips the waits before a lookup is due and conclusive. */
   static final String RECONCILE_NOW =
-      "UPDATE durable.dispatch SET reconcile_at = now() WHERE reconcile_at > now()";
+      """
+      UPDATE durable.failover SET detected_at = least(detected_at, now() - interval '6 minutes');
+      UPDATE durable.dispatch
+      SET reconcile_at = now(), due_at = due_at - interval '6 minutes', quiet_since = now() - interval '6 minutes'
+      WHERE reconcile_at IS NOT NULL
+      """;
 
   final WorkQueue queue;
   final WorkOperator operator;

@@ -381,7 +381,8 @@ class ReconcilerLimitsTest {
   }
 
   private void makeReconciliationDue(UUID work) {
-    store.change("dispatch", work, "reconcile_at = clock_timestamp() - interval '1 second'");
+    store.change(
+        "dispatch", work, "reconcile_at = now(), quiet_since = quiet_since - interval '1 hour'");
   }
 
   private static String hasSucceededSql(UUID work) {

@@ -81,7 +81,7 @@ class ReconcilerTest {
   }
 
   @Test
-  void notApplied_isRetried() {
+  void ruledOut_isRetried() {
     WorkContract<String, String> contract = newContract();
     Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.ruledOut());
     UUID work = ambiguousJob(builder, contract);
@@ -96,7 +96,7 @@ class ReconcilerTest {
   }
 
   @Test
-  void notAppliedWithoutAttemptsLeft_fails() {
+  void ruledOutWithoutAttemptsLeft_fails() {
     WorkContract<String, String> contract =
         Store.testContract(
             ProviderSafety.RECONCILE_BEFORE_RETRY,
@@ -110,7 +110,7 @@ class ReconcilerTest {
   }
 
   @Test
-  void notApplied_completesAPendingCancellation() {
+  void ruledOut_completesAPendingCancellation() {
     WorkContract<String, String> contract = newContract();
     Worker.Builder builder = newWorker(contract, (work, token) -> Evidence.ruledOut());
     UUID work = ambiguousJob(builder, contract);
@@ -375,7 +375,8 @@ class ReconcilerTest {
   }
 
   private static void makeReconciliationDue(UUID work) {
-    store.change("dispatch", work, "reconcile_at = clock_timestamp() - interval '1 second'");
+    store.change(
+        "dispatch", work, "reconcile_at = now(), quiet_since = quiet_since - interval '1 hour'");
   }
 
   private static boolean isReconciliationScheduled(UUID work) {

@@ -147,8 +147,7 @@ public final class FaultMatrix {
         line(
             "**Wrong**" + outOf(all),
             columns.stream().map(column -> count(column, all, Result::isWrong))));
-    table.append(line("**Charged twice**" + outOf(all), columns.stream().map(column -> count(column, all, Result::isDuplicate))));
-table.append(
+    table.append(
         line(
             "**Charged twice**" + outOf(all),
             columns.stream().map(column -> count(column, all, Result::isDuplicate))));

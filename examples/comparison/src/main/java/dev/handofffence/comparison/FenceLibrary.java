@@ -1,6 +1,5 @@
 package dev.handofffence.comparison;
 
-import java.util.List;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.Effect;
 import dev.handofffence.Evidence;

@@ -29,9 +29,7 @@ record Result(Payment payment, int charges, boolean isLate, Status status, Strin
     return charges > 1;
   }
 
-  boolean isDuplicate() { return charges > 1; }
-
-private boolean isMisrecorded() {
+  private boolean isMisrecorded() {
     return status == (charges > 0 ? Status.UNPAID : Status.PAID);
   }
 

@@ -108,7 +108,8 @@ record NextAttempt(
   static NextAttempt unchanged(Job job) {
     JobRow row = job.row;
     // The due time of a pending job is its timeout, which delays no attempt.
- Instant dueAt = row.is(WorkState.READY) ? row.dueAt : latest(earliest(row.dueAt, job.now()), row.notBefore);
+    Instant dueAt =
+        row.is(WorkState.READY) ? row.dueAt : latest(earliest(row.dueAt, job.now()), row.notBefore);
     return new NextAttempt(true, latest(job.now(), dueAt), dueAt, row.attempt, row.retryUntil);
   }
 

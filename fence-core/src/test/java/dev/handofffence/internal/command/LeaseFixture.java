@@ -40,7 +40,7 @@ public final class LeaseFixture extends OperatorFixture {
    */
   public AmbiguousWork claimForReconciliation(String scope, UUID work) {
     String reconcileAt = store.dispatch(work, "coalesce(quote_literal(reconcile_at), 'NULL')");
-    store.change("dispatch", work, "reconcile_at = '-infinity'");
+    store.change("dispatch", work, "reconcile_at = '-infinity', quiet_since = '2000-01-01'");
     try (Connection runtime = store.runtime().getConnection()) {
       return new Reconciliations(identityOf(store), List.of(), List.of())
           .claim(runtime, new Due(0, ScopeKey.of(scope), work))

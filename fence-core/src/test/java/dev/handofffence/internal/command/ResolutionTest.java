@@ -219,7 +219,7 @@ class ResolutionTest {
     assertChangedOne(fixture.resolve(scope, work, Evidence.ruledOut()));
 
     assertRefused("resolve", work, Evidence.applied(null), Problem.NOT_AMBIGUOUS);
-    assertRefused("reconcile", work, Evidence.ruledOut(), Problem.NOT_AMBIGUOUS);
+    assertRefused("reconcile", work, Evidence.applied(null), Problem.NOT_AMBIGUOUS);
   }
 
   @ParameterizedTest
@@ -228,7 +228,7 @@ class ResolutionTest {
     UUID work = fixture.jobAt(stage, scope, ProviderSafety.IDEMPOTENT);
 
     assertRefused("resolve", work, Evidence.applied(null), Problem.TRANSITION_REJECTED);
-    assertRefused("reconcile", work, Evidence.ruledOut(), Problem.TRANSITION_REJECTED);
+    assertRefused("reconcile", work, Evidence.applied(null), Problem.TRANSITION_REJECTED);
   }
 
   @ParameterizedTest

@@ -1,6 +1,5 @@
 package dev.handofffence.internal.model;
 
-import dev.handofffence.internal.model.Tables.Found;
 import dev.handofffence.internal.model.Tables.Dispatch;
 import dev.handofffence.internal.model.Tables.Found;
 import dev.handofffence.internal.model.Tables.Permit;

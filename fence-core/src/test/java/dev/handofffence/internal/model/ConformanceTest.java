@@ -1,6 +1,5 @@
 package dev.handofffence.internal.model;
 
-import org.junit.jupiter.params.provider.CsvSource;
 import static dev.handofffence.internal.model.Action.CANCEL;
 import static dev.handofffence.internal.model.Action.CLAIM;
 import static dev.handofffence.internal.model.Action.HAND_OFF;

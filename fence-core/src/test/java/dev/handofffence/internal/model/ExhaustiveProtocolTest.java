@@ -1,8 +1,5 @@
 package dev.handofffence.internal.model;
 
-import static dev.handofffence.internal.model.Setup.Feature.PENDING_LOOKUPS;
-import static dev.handofffence.internal.model.Setup.Feature.FALSE_RULED_OUT;
-import static dev.handofffence.internal.model.Setup.Feature.SLOW_PROVIDER;
 import static dev.handofffence.internal.model.Setup.Feature.COMMANDS;
 import static dev.handofffence.internal.model.Setup.Feature.DEADLINE;
 import static dev.handofffence.internal.model.Setup.Feature.DISABLING;

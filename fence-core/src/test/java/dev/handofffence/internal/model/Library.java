@@ -1,9 +1,5 @@
 package dev.handofffence.internal.model;
 
-import dev.handofffence.internal.reconcile.ReconciliationWriter;
-import dev.handofffence.internal.reconcile.Reconciliations;
-import dev.handofffence.internal.reconcile.AmbiguousWork;
-import dev.handofffence.LookupDelay;
 import static dev.handofffence.fixture.OperatorCommands.TICKET;
 import static dev.handofffence.fixture.OperatorCommands.jobFilter;
 import static dev.handofffence.internal.Internals.identityOf;

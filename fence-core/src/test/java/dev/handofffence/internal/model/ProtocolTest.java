@@ -1,8 +1,5 @@
 package dev.handofffence.internal.model;
 
-import static dev.handofffence.internal.model.Setup.Feature.PENDING_LOOKUPS;
-import static dev.handofffence.internal.model.Setup.Feature.FALSE_RULED_OUT;
-import static dev.handofffence.internal.model.Setup.Feature.SLOW_PROVIDER;
 import static dev.handofffence.internal.model.Contract.Safety.IDEMPOTENT;
 import static dev.handofffence.internal.model.Contract.Safety.MANUAL_RESOLUTION;
 import static dev.handofffence.internal.model.Contract.Safety.PROVIDER_KEYED;

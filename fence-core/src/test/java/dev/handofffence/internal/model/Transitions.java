@@ -1,6 +1,5 @@
 package dev.handofffence.internal.model;
 
-import dev.handofffence.internal.model.Tables.Found;
 import static dev.handofffence.internal.model.Tables.Dispatch.ABSENT;
 import static dev.handofffence.internal.model.Tables.Dispatch.LEASED;
 import static dev.handofffence.internal.model.Tables.Dispatch.READY;

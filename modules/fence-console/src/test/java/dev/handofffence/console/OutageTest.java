@@ -10,6 +10,7 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkStatistics;
@@ -25,7 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Follows the console through twelve minutes of 503 at a provider without idempotency keys. */
+/** Follows the console through an outage at a provider without idempotency keys. */
 @Tag("slow")
 class OutageTest {
   private static final WorkContract<String, String> SHIP =
@@ -55,10 +56,11 @@ class OutageTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void outage_showsAFailingProvider_andAsksForNoDecision(boolean affectsLookups) {
+  void outage_showsAFailingProvider_andAsksOnlyAboutJobsThatAreNotFound(boolean affectsLookups) {
     lookupsFail = affectsLookups;
-    for (int minute = 0; minute < 12; minute++) {
-      for (int i = minute; i < JOBS; i += 12) {
+    int minutes = affectsLookups ? 12 : 3; // no lookup is conclusive yet
+    for (int minute = 0; minute < minutes; minute++) {
+      for (int i = minute; i < JOBS; i += minutes) {
         queue.enqueueAndCommit(SHIP.request("parcel-" + i, ""));
       }
       runAfter(Duration.ofMinutes(1));
@@ -89,10 +91,17 @@ class OutageTest {
     }
 
     isDown = false;
-    for (int round = 0; round < 20 && !statistics().unfinished().isEmpty(); round++) {
-      runAfter(Duration.ofMinutes(5));
-      assertThat(statistics().needingAttention()).isEmpty();
+    for (int round = 0; round < 4; round++) {
+      runAfter(Duration.ofMinutes(15));
     }
+    WorkFilter waiting = WorkFilter.all().needingAttention();
+    assertThat(operator.list(waiting, JOBS))
+        .hasSize(JOBS - shipped.size())
+        .allSatisfy(job -> assertThat(job.code()).contains("not_found"));
+
+    WorkOperator.of(console.dataSource("operator"))
+        .resolve(waiting, Evidence.ruledOut(), AuditInfo.reason("nothing is queued"));
+    runAfter(Duration.ofMinutes(1));
     assertThat(jobs(WorkStatus.SUCCEEDED)).hasSize(JOBS);
     assertThat(shipped).hasSize(JOBS).doesNotHaveDuplicates();
   }

@@ -96,17 +96,11 @@ class StoppedWorkerTest {
 
   private void assertResult(Fault fault, Order order) {
     int charges = provider.charges(order.name());
-    int wanted = order.change == Change.NONE ? 1 : 0;
+    boolean isKnownUnsent = fault != Fault.KILL || order.point == Point.BEFORE_HANDOFF;
+    int wanted = order.change == Change.NONE && isKnownUnsent ? 1 : 0;
     Work<String, String> job = shop.queue.find(CONTRACT, order.name()).orElseThrow();
     boolean hasConflict =
         operator.conflicts().stream().anyMatch(each -> each.work().key().equals(order.name()));
-    if (fault == Fault.FREEZE_AND_LOSE_CONNECTIONS && order.isBetweenCheckAndWrite()) {
-      // The documented gap: the late request arrives, and is reported.
-      assertThat(charges).isEqualTo(wanted + 1);
-      assertThat(job.effect()).isEqualTo(Effect.YES);
-      assertThat(hasConflict || charges == 1).isTrue();
-      return;
-    }
     boolean wasWritten =
         order.point == Point.AFTER_WRITE || (order.isBetweenCheckAndWrite() && fault != Fault.KILL);
     assertThat(charges).isEqualTo(wasWritten ? 1 : wanted);

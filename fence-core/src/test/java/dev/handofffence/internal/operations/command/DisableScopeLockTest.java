@@ -79,6 +79,7 @@ class DisableScopeLockTest {
     UUID sent = fixture.jobAt(Stage.LEASED, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     UUID unsent = fixture.jobAt(Stage.LEASED, scope, ProviderSafety.RECONCILE_BEFORE_RETRY);
     fixture.operator().disableScope(scope, AUDIT);
+    fixture.store.change("dispatch", unsent, "due_at = due_at - interval '1 day'");
 
     assertChangedOne(
         fixture.reconcile(

@@ -1,6 +1,5 @@
 package dev.handofffence.testing.history;
 
-import dev.handofffence.testing.history.Fact.EmptyLookup.Answer;
 import dev.handofffence.testing.history.Fact.Completion;
 import dev.handofffence.testing.history.Fact.Contract;
 import dev.handofffence.testing.history.Fact.Dispatch;

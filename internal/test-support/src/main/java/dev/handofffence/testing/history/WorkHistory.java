@@ -1,7 +1,5 @@
 package dev.handofffence.testing.history;
 
-import java.util.Optional;
-import dev.handofffence.testing.history.Fact.EmptyLookup.Answer;
 import dev.handofffence.testing.history.Fact.Contract;
 import dev.handofffence.testing.history.Fact.Declared;
 import dev.handofffence.testing.history.Fact.Dispatch;

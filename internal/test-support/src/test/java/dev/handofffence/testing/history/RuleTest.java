@@ -1,6 +1,5 @@
 package dev.handofffence.testing.history;
 
-import dev.handofffence.testing.history.Fact.EmptyLookup.Answer;
 import static dev.handofffence.testing.history.HistoryBuilder.ALICE;
 import static dev.handofffence.testing.history.HistoryBuilder.BOB;
 import static dev.handofffence.testing.history.HistoryBuilder.WORK;

@@ -1,6 +1,5 @@
 package dev.handofffence.test.soak;
 
-import java.util.function.BooleanSupplier;
 import dev.handofffence.Handoff;
 import dev.handofffence.LookupDelay;
 import dev.handofffence.ProviderAdapter;

@@ -1,7 +1,5 @@
 package dev.handofffence.test.soak;
 
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
 import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;

@@ -1,6 +1,5 @@
 package dev.handofffence.test.soak;
 
-import java.util.function.BooleanSupplier;
 import dev.handofffence.Evidence;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,6 +1,5 @@
 package dev.handofffence.test.soak;
 
-import java.util.Set;
 import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
 import dev.handofffence.Problem;

@@ -1,6 +1,5 @@
 package dev.handofffence.test.soak;
 
-import java.util.List;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

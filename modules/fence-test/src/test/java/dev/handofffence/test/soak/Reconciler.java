@@ -1,6 +1,5 @@
 package dev.handofffence.test.soak;
 
-import java.util.stream.Stream;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.Evidence;
 import dev.handofffence.Work;
