@@ -164,7 +164,7 @@ class RejectedOperationTest {
   }
 
   @Test
-  void rejectionByAReconcilerWithoutAReference_failsTheJob() {
+  void rejectionThatCanBeTheRetrys_leavesTheFirstRequestOpen() {
     Payment payment = reconciledPayment(ProviderSafety.IDEMPOTENT);
     payment.attempt(key -> WorkExit.ambiguous("timeout"));
     payment.attempt(key -> Payment.pending("pi_2"));
@@ -176,8 +176,8 @@ class RejectedOperationTest {
     store.change("dispatch", payment.id, "quiet_since = quiet_since - interval '1 hour'");
     payment.timeOut();
 
-    assertThat(payment.state()).isEqualTo(WorkState.FAILED);
-    assertThat(payment.details().work().effect()).isEqualTo(Effect.NO);
+    assertThat(payment.work().code()).contains("not_found");
+    assertThat(payment.details().work().effect()).isEqualTo(Effect.UNKNOWN);
   }
 
   /**

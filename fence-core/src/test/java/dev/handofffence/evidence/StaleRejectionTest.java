@@ -102,7 +102,7 @@ class StaleRejectionTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void lookupThatSeesTheNewDecline_failsTheJob(boolean named) {
+  void lookupThatSeesTheNewDecline_failsTheJobOnlyIfItNamesIt(boolean named) {
     Operation first = declineAndRetry(RECONCILE_BEFORE_RETRY);
     shop.run();
     Operation second = shop.bank.create(ORDER, first.providerKey, Bank.Status.DECLINED);
@@ -112,8 +112,8 @@ class StaleRejectionTest {
     shop.settle();
 
     assertThat(shop.bank.requests(ORDER)).isEqualTo(2);
-    assertThat(shop.state(ORDER)).isEqualTo(WorkState.FAILED);
-    assertThat(shop.effect(ORDER)).isEqualTo(Effect.NO);
+    assertThat(shop.state(ORDER)).isEqualTo(named ? WorkState.FAILED : WorkState.SUSPENDED);
+    assertThat(shop.effect(ORDER)).isEqualTo(named ? Effect.NO : Effect.UNKNOWN);
   }
 
   /** Returns the declined operation. The job is due again, and its next request will time out. */
