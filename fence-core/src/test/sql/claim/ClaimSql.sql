@@ -126,16 +126,6 @@ with
             and r.due_at >= scan.due_at
             and r.due_at <= pg_catalog.now()
             and ((least(r.deadline_at, r.repeat_until) <= pg_catalog.clock_timestamp()) is not true)
-            and (
-              ((r.resend_from <= pg_catalog.clock_timestamp()) is not true)
-              or (nullif(
-                coalesce(
-                  pg_catalog.current_setting('durable.probe_starts', true),
-                  ''
-                ),
-                ''
-              )::timestamptz[])[part.ordinality] is null
-            )
           )
           order by r.due_at
           fetch next coalesce(
@@ -165,7 +155,6 @@ with
       durable.dispatch.leased_at,
       durable.dispatch.lease_expires_at,
       durable.dispatch.lease_owner,
-      durable.dispatch.has_outcome,
       durable.dispatch.effect
   ),
   granted as (
@@ -249,7 +238,6 @@ select
   leased.rank,
   leased.leased_at,
   leased.effect,
-  leased.has_outcome,
   (select d from unnest(cast(
     :part_contract_key
     as bigint[]

@@ -32,8 +32,7 @@ select
   found.blocked,
   found.ordering_position,
   found.ordering_key,
-  found.has_reconciler,
-  found.has_lookup_delay
+  found.has_reconciler
 from
   unnest(cast(
     :job_scope_key
@@ -98,21 +97,7 @@ from
           order by durable.worker.heartbeat_at desc
           fetch next 1 rows only
         )
-      end as has_reconciler,
-      case
-        when (
-          durable.dispatch.has_outcome
-          or durable.dispatch.effect <> cast('no' as durable.effect)
-        ) then (
-          select (durable.reconciler.lookup_delay is not null)
-          from durable.reconciler
-          where durable.reconciler.contract_name = (
-            select durable.contract.name
-            from durable.contract
-            where durable.contract.contract_key = durable.dispatch.contract_key
-          )
-        )
-      end as has_lookup_delay
+      end as has_reconciler
     from durable.dispatch
     where (
       durable.dispatch.scope_key = job.scope_key
@@ -508,7 +493,6 @@ select
   found.deadline_at,
   found.not_before,
   found.cancel_requested_at,
-  found.follow_up_at,
   found.ordering_position,
   found.revision,
   found.failover_no,
@@ -552,7 +536,6 @@ from (
     w.deadline_at,
     w.not_before,
     w.cancel_requested_at,
-    w.follow_up_at,
     w.ordering_position,
     w.revision,
     w.failover_no,
@@ -589,7 +572,6 @@ from (
         durable.work.deadline_at,
         durable.work.not_before,
         durable.work.cancel_requested_at,
-        durable.work.follow_up_at,
         durable.work.ordering_position,
         durable.work.revision,
         durable.work.failover_no,

@@ -247,7 +247,6 @@ insert into durable.dispatch (
   has_outcome,
   reference,
   repeat_until,
-  resend_from,
   failover_id
 )
 select
@@ -283,7 +282,6 @@ select
   bound.has_outcome,
   bound.reference,
   bound.repeat_until,
-  bound.resend_from,
   bound.failover_id
 from unnest(
   cast(
@@ -415,10 +413,6 @@ from unnest(
     as timestamp with time zone[]
   ),
   cast(
-    :bound_resend_from
-    as timestamp with time zone[]
-  ),
-  cast(
     :bound_failover_id
     as int[]
   )
@@ -455,7 +449,6 @@ from unnest(
   has_outcome,
   reference,
   repeat_until,
-  resend_from,
   failover_id,
   ordinality
 )
@@ -945,7 +938,6 @@ set
   has_outcome = bound.has_outcome,
   reference = bound.reference,
   repeat_until = bound.repeat_until,
-  resend_from = bound.resend_from,
   failover_id = bound.failover_id
 from unnest(
   cast(
@@ -1077,10 +1069,6 @@ from unnest(
     as timestamp with time zone[]
   ),
   cast(
-    :bound_resend_from
-    as timestamp with time zone[]
-  ),
-  cast(
     :bound_failover_id
     as int[]
   )
@@ -1117,7 +1105,6 @@ from unnest(
   has_outcome,
   reference,
   repeat_until,
-  resend_from,
   failover_id,
   ordinality
 )
@@ -1229,7 +1216,6 @@ set
   final_state = cast(bound.final_state as durable.final_state),
   effect = cast(bound.effect as durable.effect),
   finished_at = bound.finished_at,
-  follow_up_at = bound.follow_up_at,
   deadline_at = bound.deadline_at,
   not_before = bound.not_before,
   cancel_requested_at = bound.cancel_requested_at,
@@ -1261,10 +1247,6 @@ from unnest(
   ),
   cast(
     :bound_finished_at
-    as timestamp with time zone[]
-  ),
-  cast(
-    :bound_follow_up_at
     as timestamp with time zone[]
   ),
   cast(
@@ -1321,7 +1303,6 @@ from unnest(
   final_state,
   effect,
   finished_at,
-  follow_up_at,
   deadline_at,
   not_before,
   cancel_requested_at,

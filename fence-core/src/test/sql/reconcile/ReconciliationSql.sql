@@ -37,86 +37,6 @@ select
 -- ReconciliationSql.CLAIM[1]: StoreSql.READ
 -- ReconciliationSql.CLAIM[2]: ReconciliationSql.ADMIT
 -- ReconciliationSql.CLAIM[3]: ReconciliationSql.CLAIMED_WORK
--- ReconciliationSql.CLAIM[4]: ReconciliationSql.CLAIMED_FOLLOW_UP
-
--- ReconciliationSql.CLAIMED_FOLLOW_UP
-update durable.work
-set
-  follow_up_at = (pg_catalog.clock_timestamp() + make_interval(secs => greatest(
-    pg_catalog.date_part('epoch', durable.contract.lease_duration),
-    least(
-      pg_catalog.date_part(
-        'epoch',
-        (pg_catalog.clock_timestamp() - durable.work.finished_at)
-      ),
-      cast(1.44E4 as double precision)
-    )
-  )))
-from
-  (
-    select candidate.contract_key
-    from durable.work as candidate
-    where (
-      candidate.scope_key = :scope_key
-      and candidate.work_id = cast(:work_id as uuid)
-      and (
-        select durable.store.epoch_no
-        from durable.store
-        where (
-          durable.store.store_id = cast(:store_id as uuid)
-          and durable.store.active_epoch = cast(:epoch as uuid)
-          and durable.store.schema_version >= 1
-          and durable.store.min_writer_version <= 1
-          and durable.store.min_reader_version <= durable.store.min_writer_version
-          and durable.store.min_writer_version <= durable.store.schema_version
-        )
-      ) is not null
-      and ((candidate.follow_up_at <= pg_catalog.clock_timestamp()) is true)
-      and coalesce(
-        pg_catalog.current_setting('durable.lookup_admitted', true),
-        ''
-      ) = 'on'
-    )
-    for no key update skip locked
-  ) as locked,
-  durable.contract,
-  durable.scope
-where (
-  durable.work.scope_key = :scope_key
-  and durable.work.work_id = cast(:work_id as uuid)
-  and durable.contract.contract_key = locked.contract_key
-  and durable.scope.scope_key = :scope_key
-)
-returning
-  durable.scope.scope_id,
-  durable.contract.name,
-  durable.contract.version,
-  durable.contract.payload_format,
-  durable.work.payload,
-  durable.work.idempotency_key,
-  durable.work.provider_key,
-  durable.work.headers,
-  null as reference,
-  coalesce(
-    (
-      select max(durable.permit.attempt)
-      from durable.permit
-      where (
-        durable.permit.scope_key = :scope_key
-        and durable.permit.work_id = cast(:work_id as uuid)
-      )
-    ),
-    0
-  ) as attempt,
-  1 as reconcile_count,
-  durable.work.lookup_until,
-  durable.work.effect,
-  durable.work.finished_at,
-  coalesce(
-    cast(durable.work.final_state as varchar),
-    'succeeded'
-  ) as job_state,
-  pg_catalog.clock_timestamp() as claimed_at;
 
 -- ReconciliationSql.CLAIMED_WORK
 update durable.dispatch
@@ -202,7 +122,6 @@ returning
   durable.dispatch.reconcile_count,
   durable.dispatch.revision,
   durable.dispatch.lookup_until,
-  durable.dispatch.effect,
   case
     when (
       durable.dispatch.reason = cast('awaiting_outcome' as durable.suspend_reason)
@@ -244,32 +163,20 @@ with recursive
         from
           contracts,
           lateral (
-            (
-              select durable.dispatch_queue.scope_key, durable.dispatch_queue.contract_key, durable.dispatch_queue.work_id, durable.dispatch_queue.reconcile_at
-              from durable.dispatch_queue
-              where (
-                durable.dispatch_queue.contract_key = contracts.contract_key
-                and durable.dispatch_queue.reconcile_at is not null
-                and ((durable.dispatch_queue.failover_no = (
-                  select durable.server.failover_no
-                  from durable.server
-                  where durable.server.singleton
-                )) is true)
-                and durable.dispatch_queue.scope_key > visited.scope_key
-              )
-              order by durable.dispatch_queue.scope_key
-              fetch next 1 rows only
+            select durable.dispatch_queue.scope_key, durable.dispatch_queue.contract_key, durable.dispatch_queue.work_id, durable.dispatch_queue.reconcile_at
+            from durable.dispatch_queue
+            where (
+              durable.dispatch_queue.contract_key = contracts.contract_key
+              and durable.dispatch_queue.reconcile_at is not null
+              and ((durable.dispatch_queue.failover_no = (
+                select durable.server.failover_no
+                from durable.server
+                where durable.server.singleton
+              )) is true)
+              and durable.dispatch_queue.scope_key > visited.scope_key
             )
-            union all (
-              select durable.due_follow_up.scope_key, durable.due_follow_up.contract_key, durable.due_follow_up.work_id, durable.due_follow_up.reconcile_at
-              from durable.due_follow_up
-              where (
-                durable.due_follow_up.contract_key = contracts.contract_key
-                and durable.due_follow_up.scope_key > visited.scope_key
-              )
-              order by durable.due_follow_up.scope_key, durable.due_follow_up.reconcile_at
-              fetch next 1 rows only
-            )
+            order by durable.dispatch_queue.scope_key
+            fetch next 1 rows only
           ) as entry
         order by entry.scope_key
         fetch next 1 rows only
@@ -283,34 +190,21 @@ from visited
     from
       contracts,
       lateral (
-        (
-          select durable.dispatch_queue.scope_key, durable.dispatch_queue.contract_key, durable.dispatch_queue.work_id, durable.dispatch_queue.reconcile_at
-          from durable.dispatch_queue
-          where (
-            durable.dispatch_queue.contract_key = contracts.contract_key
-            and durable.dispatch_queue.reconcile_at is not null
-            and ((durable.dispatch_queue.failover_no = (
-              select durable.server.failover_no
-              from durable.server
-              where durable.server.singleton
-            )) is true)
-            and durable.dispatch_queue.scope_key = visited.scope_key
-            and durable.dispatch_queue.reconcile_at <= pg_catalog.now()
-          )
-          order by durable.dispatch_queue.reconcile_at
-          fetch next 4 rows only
+        select durable.dispatch_queue.scope_key, durable.dispatch_queue.contract_key, durable.dispatch_queue.work_id, durable.dispatch_queue.reconcile_at
+        from durable.dispatch_queue
+        where (
+          durable.dispatch_queue.contract_key = contracts.contract_key
+          and durable.dispatch_queue.reconcile_at is not null
+          and ((durable.dispatch_queue.failover_no = (
+            select durable.server.failover_no
+            from durable.server
+            where durable.server.singleton
+          )) is true)
+          and durable.dispatch_queue.scope_key = visited.scope_key
+          and durable.dispatch_queue.reconcile_at <= pg_catalog.now()
         )
-        union all (
-          select durable.due_follow_up.scope_key, durable.due_follow_up.contract_key, durable.due_follow_up.work_id, durable.due_follow_up.reconcile_at
-          from durable.due_follow_up
-          where (
-            durable.due_follow_up.contract_key = contracts.contract_key
-            and durable.due_follow_up.scope_key = visited.scope_key
-            and durable.due_follow_up.reconcile_at <= pg_catalog.now()
-          )
-          order by durable.due_follow_up.scope_key, durable.due_follow_up.reconcile_at
-          fetch next 4 rows only
-        )
+        order by durable.dispatch_queue.reconcile_at
+        fetch next 4 rows only
       ) as entry
     order by entry.reconcile_at
   ) as due
@@ -357,25 +251,6 @@ from (
 where (
   durable.dispatch.scope_key = :scope_key
   and durable.dispatch.work_id = cast(:work_id as uuid)
-);
-
--- ReconciliationSql.END_LOOKUP[2]
-update durable.work
-set
-  lookup_until = null
-from (
-  select candidate.work_id
-  from durable.work as candidate
-  where (
-    candidate.scope_key = :scope_key
-    and candidate.work_id = cast(:work_id as uuid)
-    and candidate.lookup_until = cast(:counts_until as timestamp with time zone)
-  )
-  for no key update skip locked
-) as locked
-where (
-  durable.work.scope_key = :scope_key
-  and durable.work.work_id = cast(:work_id as uuid)
 );
 
 -- ReconciliationSql.FIND[0]

@@ -30,7 +30,7 @@ from pg_catalog.pg_namespace n
 where n.nspname = 'durable' and c.relname not in ('dispatch_queue', 'due_completion_event', 'open_conflict', 'all_scopes', 'all_pauses',
                                                   'all_schedules', 'schedule_queue', 'due_unmatched_outcome', 'due_unblock',
                                                   'open_foreign_operation', 'all_provider_keys', 'all_references', 'all_work', 'all_labels',
-                                                  'cleared_work', 'due_follow_up')
+                                                  'cleared_work')
   and not exists (select from pg_catalog.pg_options_to_table(c.reloptions) o
                   where o.option_name = 'security_invoker' and o.option_value::boolean)
 order by 1
