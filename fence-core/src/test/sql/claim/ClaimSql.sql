@@ -19,10 +19,6 @@ from durable.allot_claims(
     :part_scope_key
     as bigint[]
   ),
-  cast(
-    :part_rank
-    as smallint[]
-  ),
   :limit,
   :partition_limit
 );
@@ -81,16 +77,43 @@ with
           ordinality
         ),
         lateral (
-          select coalesce(
-            (nullif(
-              coalesce(
-                pg_catalog.current_setting('durable.probe_starts', true),
-                ''
+          select
+            coalesce(
+              cast(
+                (nullif(
+                  coalesce(
+                    pg_catalog.current_setting('durable.probe_starts', true),
+                    ''
+                  ),
+                  ''
+                )::text[])[part.ordinality]
+                as timestamp with time zone
               ),
-              ''
-            )::timestamptz[])[part.ordinality],
-            pg_catalog.to_timestamp(part.start)
-          ) as due_at
+              pg_catalog.to_timestamp(part.start)
+            ) as due_at,
+            coalesce(
+              cast(
+                (nullif(
+                  coalesce(
+                    pg_catalog.current_setting('durable.probe_ranks', true),
+                    ''
+                  ),
+                  ''
+                )::text[])[part.ordinality]
+                as smallint
+              ),
+              part.rank
+            ) as rank,
+            cast(
+              (nullif(
+                coalesce(
+                  pg_catalog.current_setting('durable.probe_ids', true),
+                  ''
+                ),
+                ''
+              )::text[])[part.ordinality]
+              as uuid
+            ) as probe
           offset 0 rows
         ) as scan,
         lateral (
@@ -122,10 +145,11 @@ with
             end = '-infinity'::timestamptz
             and r.contract_key = part.contract_key
             and r.scope_key = part.scope_key
-            and r.rank = part.rank
+            and r.rank = scan.rank
             and r.due_at >= scan.due_at
             and r.due_at <= pg_catalog.now()
             and ((least(r.deadline_at, r.repeat_until) <= pg_catalog.clock_timestamp()) is not true)
+            and ((r.work_id <> scan.probe) is not true)
           )
           order by r.due_at
           fetch next coalesce(

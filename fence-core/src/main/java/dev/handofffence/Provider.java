@@ -21,9 +21,10 @@ import java.time.Duration;
  *
  * <p>{@link ProviderSafety#RECONCILE_BEFORE_RETRY} and {@link ProviderSafety#MANUAL_RESOLUTION}
  * contracts have a default circuit breaker, even without a provider. It opens for a scope after
- * five consecutive failures, with a cooldown of 30 seconds. It opens for all scopes if five scopes
- * begin to fail with no success in between, unless each has {@linkplain #accountPerScope its own
- * account}. It does not delay reconcilers.
+ * five ambiguous sends with no success or rejection in between, with a cooldown of 30 seconds. A
+ * retry without an effect does not count. It opens for all scopes if five scopes begin to fail with
+ * no success in between, unless each has {@linkplain #accountPerScope its own account}. It does not
+ * delay reconcilers.
  *
  * @see WorkContract#provider(Provider)
  */

@@ -16,7 +16,7 @@ public record ProviderResponse(Claim claim, Kind kind, @Nullable Duration retryA
     ANSWERED,
     /** The send failed. Only a declared circuit breaker counts it. */
     FAILED,
-    /** A send that cannot safely be repeated failed. The default circuit breaker also counts it. */
+    /** A send that cannot safely be repeated was ambiguous. Every circuit breaker counts it. */
     FAILED_UNREPEATABLE,
     /** The provider requested a delay, which starts a hold and does not affect the circuit. */
     THROTTLED,

@@ -67,9 +67,8 @@ public sealed interface MailServer permits DefaultMailServer {
   }
 
   /**
-   * Creates the contract of an email job. It belongs to the provider {@code mail}, whose circuit
-   * breaker opens for 30 seconds after five failures in a row. A handoff allows one minute for the
-   * upload of the message.
+   * Creates the contract of an email job. It belongs to the provider {@code mail}, which declares
+   * no limits and no circuit breaker. A handoff allows one minute for the upload of the message.
    *
    * @param <P> the payload type
    * @param name the contract name, as for {@link WorkContract#of(String, Class, Class,
@@ -82,7 +81,7 @@ public sealed interface MailServer permits DefaultMailServer {
    */
   static <P> WorkContract<P, Void> contract(String name, Class<P> payload, ProviderSafety safety) {
     return WorkContract.of(name, payload, Void.class, safety)
-        .provider(Provider.named("mail").circuitBreaker(5, Duration.ofSeconds(30)))
+        .provider(Provider.named("mail"))
         .sendTimeLimit(Duration.ofMinutes(1));
   }
 

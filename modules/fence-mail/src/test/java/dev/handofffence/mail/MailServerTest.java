@@ -43,7 +43,6 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -229,16 +228,28 @@ class MailServerTest {
   }
 
   @Test
-  void wrongPassword_opensTheCircuit() {
-    AtomicInteger logins = new AtomicInteger();
+  void deferredRecipients_doNotDelayTheOtherMessages() {
+    for (int i = 0; i < 10; i++) {
+      smtp.replyNext(Step.RECIPIENT, "450 4.1.2 Domain not found");
+      queue.enqueueAndCommit(RECEIPT.request("mailing-" + i, "bad@example.invalid"));
+    }
+    worker.runDue();
+
+    send(ADA);
+
+    assertThat(job().state()).isEqualTo(SUCCEEDED);
+  }
+
+  @Test
+  void wrongPassword_isRetriedUntilItIsCorrected() {
     for (int i = 0; i < 100; i++) {
-      smtp.replyNext(Step.LOGIN, () -> "535 Failure " + logins.incrementAndGet());
+      smtp.replyNext(Step.LOGIN, "535 Failure");
     }
     for (int i = 0; i < 10; i++) {
       queue.enqueueAndCommit(RECEIPT.request("order-" + i, ADA));
     }
-    worker.advance(Duration.ofMinutes(1));
-    assertThat(logins).hasValueBetween(5, 20);
+    worker.runDue();
+    assertThat(smtp.messages()).isEmpty();
 
     smtp.reset();
     worker.advance(Duration.ofHours(1));
