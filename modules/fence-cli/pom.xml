@@ -142,6 +142,11 @@
                 <transformer implementation="org.apache.maven.plugins.shade.resource.AppendingTransformer">
                   <resource>META-INF/README.txt</resource>
                 </transformer>
+                <!-- Tink depends on Protocol Buffers, whose jar has no license file. -->
+                <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer">
+                  <resource>META-INF/LICENSE-protobuf.txt</resource>
+                  <file>${project.basedir}/src/license/protobuf.txt</file>
+                </transformer>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer" />
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">
                   <mainClass>dev.handofffence.cli.Fence</mainClass>

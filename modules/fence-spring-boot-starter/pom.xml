@@ -25,6 +25,13 @@
 
   <dependencyManagement>
     <dependencies>
+      <dependency><!-- Comes first, so that the published POM does not name Spring Boot's older version. -->
+        <groupId>com.fasterxml.jackson</groupId>
+        <artifactId>jackson-bom</artifactId>
+        <version>${jackson.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
       <dependency>
         <groupId>org.springframework.boot</groupId>
         <artifactId>spring-boot-dependencies</artifactId>

@@ -74,8 +74,7 @@ record JobsPreview(PageContext context, CommandResult dryRun) {
   }
 
   private Html table(List<WorkView> jobs) {
-    Map<UUID, String> descriptions =
-        context.readsPayloads() ? context.operator().descriptions(jobs) : Map.of();
+    Map<UUID, String> descriptions = context.descriptions(jobs);
     boolean showsScopes = context.showsScopes();
     return Layout.table(
         "Jobs that would change",

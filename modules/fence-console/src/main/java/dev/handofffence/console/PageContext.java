@@ -2,10 +2,17 @@ package dev.handofffence.console;
 
 import dev.handofffence.console.ConsoleUser.Permission;
 import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.WorkContent;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
 import dev.handofffence.store.WorkStore;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * What every page needs to handle a request: the request itself, database access, and helpers for
@@ -14,6 +21,8 @@ import java.util.function.Supplier;
 record PageContext(
     ConsoleRequest request, WorkOperator operator, WorkStore store, FormTokens tokens) {
 
+  private static final Logger LOG = LoggerFactory.getLogger(FenceConsole.class);
+
   boolean canOperate() {
     return request.user().has(Permission.OPERATE);
   }
@@ -21,6 +30,28 @@ record PageContext(
   /** Whether the user may see application data. */
   boolean readsPayloads() {
     return request.user().has(Permission.READ_PAYLOADS);
+  }
+
+  /** Reads a job's application data and logs the access. Empty if the user may not see it. */
+  Optional<WorkContent> content(WorkView work) {
+    if (!readsPayloads()) {
+      return Optional.empty();
+    }
+    LOG.info("Console user {} read the data of job {}", userForLog(), work.workId());
+    return operator.content(work);
+  }
+
+  /** Reads the descriptions of jobs and logs the access. Empty if the user may not see them. */
+  Map<UUID, String> descriptions(List<WorkView> jobs) {
+    Map<UUID, String> found = readsPayloads() ? operator.descriptions(jobs) : Map.of();
+    if (!found.isEmpty()) {
+      LOG.info("Console user {} read the descriptions of jobs {}", userForLog(), found.keySet());
+    }
+    return found;
+  }
+
+  private String userForLog() {
+    return RefusalLog.singleLine(request.user().name());
   }
 
   /** Whether scopes are worth showing. It queries the database, so ask once for a list. */

@@ -27,10 +27,12 @@ final class RefusalLog {
     if (lines < LINES_PER_PERIOD) {
       lines++;
       String shortened = text.substring(0, Math.min(text.length(), MAX_LENGTH));
-      LOG.warn(
-          "Refused console request {}: {}",
-          total,
-          shortened.replaceAll("[\\p{C}\\p{Zl}\\p{Zp}]", "?"));
+      LOG.warn("Refused console request {}: {}", total, singleLine(shortened));
     }
+  }
+
+  /** Replaces the characters with which a client's input could forge a log line. */
+  static String singleLine(String text) {
+    return text.replaceAll("[\\p{C}\\p{Zl}\\p{Zp}]", "?");
   }
 }

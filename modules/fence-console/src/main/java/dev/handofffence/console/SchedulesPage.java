@@ -194,7 +194,7 @@ final class SchedulesPage implements Submission {
         .filter(id -> context.readsPayloads())
         .map(
             id ->
-                operator
+                context
                     .descriptions(operator.list(WorkFilter.byId(id).scope(schedule.scope()), 1))
                     .get(id));
   }

@@ -210,8 +210,7 @@ final class SearchPage {
                   ? " Labels were not searched, because you may not read payloads."
                   : ""));
     }
-    Map<UUID, String> descriptions =
-        context.readsPayloads() ? context.operator().descriptions(matches) : Map.of();
+    Map<UUID, String> descriptions = context.descriptions(matches);
     boolean canOperate = context.canOperate();
     return Html.of(
         "<p>{}{}</p>{}{}",

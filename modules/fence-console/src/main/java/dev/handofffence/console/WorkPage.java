@@ -80,7 +80,7 @@ final class WorkPage implements Submission {
     WorkView work = details.work();
     WorkOperator operator = context.operator();
     boolean readsPayloads = context.readsPayloads();
-    Optional<WorkContent> stored = readsPayloads ? operator.content(work) : Optional.empty();
+    Optional<WorkContent> stored = context.content(work);
     Html content =
         Html.of(
             """

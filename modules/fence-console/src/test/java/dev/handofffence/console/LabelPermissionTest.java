@@ -1,8 +1,11 @@
 package dev.handofffence.console;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.WorkExit;
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
@@ -41,5 +44,28 @@ class LabelPermissionTest {
           .contains("read payloads");
     }
     assertThat(fixture.get("anna", "/calls?label=guess").statusCode()).isEqualTo(400);
+  }
+
+  @Test
+  void readingApplicationData_isLoggedWithTheUserAndTheJob() {
+    var request = ConsoleFixture.CHARGE.request("order-1", "alice's card").description("alice");
+    UUID job = fixture.queue().enqueueAndCommit(request).workId();
+
+    for (String page : List.of("/work/" + job, "/work")) {
+      assertThat(logOf("olga", page)).contains("olga read", job.toString()).doesNotContain("alice");
+      assertThat(logOf("anna", page)).doesNotContain("anna read");
+    }
+  }
+
+  private String logOf(String user, String page) {
+    PrintStream original = System.err;
+    ByteArrayOutputStream log = new ByteArrayOutputStream();
+    System.setErr(new PrintStream(log, true, UTF_8));
+    try {
+      fixture.get(user, page);
+    } finally {
+      System.setErr(original);
+    }
+    return log.toString(UTF_8);
   }
 }

@@ -16,13 +16,13 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.boot.web.servlet.ServletRegistrationBean;
 import org.springframework.context.annotation.Bean;
+import org.springframework.core.env.Environment;
 
 /** Mounts the console behind the application's security filters. */
 @AutoConfiguration(after = FenceAutoConfiguration.class)
@@ -67,7 +67,7 @@ class ConsoleAutoConfiguration {
       Database fenceDatabase,
       ConsoleUsers users,
       ObjectProvider<Encryption> keys,
-      @Value("${spring.mvc.servlet.path:/}") String mvcPath) {
+      Environment environment) {
     if (properties.console().path() == null) {
       return new ServletRegistrationBean<>() { // Spring Boot does not accept a null bean here
         @Override
@@ -83,7 +83,7 @@ class ConsoleAutoConfiguration {
     }
     // The console adds a second servlet. If Spring MVC's servlet is not mapped to "/", Spring
     // Security 6 then cannot tell which servlet a path matcher refers to, and rejects the matcher.
-    if (!mvcPath.equals("/")) {
+    if (!environment.getProperty("spring.mvc.servlet.path", "/").equals("/")) {
       throw new SetupException(
           "fence.console.path cannot be combined with spring.mvc.servlet.path.",
           "Use server.servlet.context-path instead, or remove fence.console.path and run"
@@ -96,13 +96,14 @@ class ConsoleAutoConfiguration {
           "fence.console.path is '" + settings.path() + "'.",
           "Set it to a dedicated path within the application, such as /admin/fence.");
     }
-    FenceConsole plain = console(properties, fenceDatabase);
+    FenceConsole plain = console(properties, fenceDatabase, environment);
     FenceConsole console =
         Optional.ofNullable(keys.getIfAvailable()).map(plain::encryption).orElse(plain);
     return new ServletRegistrationBean<>(new ConsoleServlet(console, users), path + "/*");
   }
 
-  private static FenceConsole console(FenceProperties properties, Database database) {
+  private static FenceConsole console(
+      FenceProperties properties, Database database, Environment environment) {
     Credentials operator = properties.operator();
     if (!properties.hasOperatorAccess()) {
       throw new SetupException(
@@ -115,7 +116,8 @@ class ConsoleAutoConfiguration {
     if (viewer != null && viewer.isUsable()) {
       console = console.viewer(database.as(viewer));
     }
-    String secret = properties.console().secret();
+    // Unlike binding, getProperty() fails for a placeholder that is not resolved.
+    String secret = environment.getProperty("fence.console.secret");
     return secret == null ? console : console.secret(bytes(secret));
   }
 

@@ -1,6 +1,7 @@
 package dev.handofffence.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.springframework.security.config.Customizer.withDefaults;
 
@@ -39,6 +40,8 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.env.StandardEnvironment;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.security.config.annotation.web.configuration.EnableWebSecurity;
 import org.springframework.security.core.userdetails.User;
@@ -178,11 +181,23 @@ class ConsoleTest {
     assertThat(suggestedFix(Map.of(setting, value))).contains(fix);
   }
 
+  @Test
+  void unresolvedPlaceholder_isNotAcceptedAsTheSecret() {
+    var settings = Map.of("fence.console.secret", "${UNSET_SECRET_OF_THE_OPERATORS_CONSOLE}");
+
+    assertThatThrownBy(() -> configure(settings))
+        .hasMessageContaining("Could not resolve placeholder 'UNSET_SECRET");
+  }
+
   /**
    * Configures the console with invalid settings and returns the fix that the exception suggests.
    */
   private static String suggestedFix(Map<String, String> settings) {
-    Map<String, String> all = new HashMap<>(Map.of("fence.console.path", "/admin/fence"));
+    return catchThrowableOfType(SetupException.class, () -> configure(settings)).fix();
+  }
+
+  private static void configure(Map<String, String> settings) {
+    Map<String, Object> all = new HashMap<>(Map.of("fence.console.path", "/admin/fence"));
     all.putAll(settings);
     FenceProperties properties =
         new Binder(new MapConfigurationPropertySource(all))
@@ -191,17 +206,15 @@ class ConsoleTest {
     DataSource unused = new PGSimpleDataSource();
     Database database =
         Database.of(properties, new StaticListableBeanFactory(Map.of("database", unused)));
-    return catchThrowableOfType(
-            SetupException.class,
-            () ->
-                new ConsoleAutoConfiguration()
-                    .fenceConsole(
-                        properties,
-                        database,
-                        request -> Optional.empty(),
-                        new StaticListableBeanFactory().getBeanProvider(Encryption.class),
-                        all.getOrDefault("spring.mvc.servlet.path", "/")))
-        .fix();
+    StandardEnvironment environment = new StandardEnvironment();
+    environment.getPropertySources().addFirst(new MapPropertySource("test", all));
+    new ConsoleAutoConfiguration()
+        .fenceConsole(
+            properties,
+            database,
+            request -> Optional.empty(),
+            new StaticListableBeanFactory().getBeanProvider(Encryption.class),
+            environment);
   }
 
   private static UUID enqueue(String key) {

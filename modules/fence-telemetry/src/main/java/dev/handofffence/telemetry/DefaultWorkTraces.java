@@ -2,6 +2,7 @@ package dev.handofffence.telemetry;
 
 import dev.handofffence.WorkRequest;
 import io.opentelemetry.api.common.AttributeKey;
+import io.opentelemetry.api.common.Attributes;
 import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.SpanBuilder;
 import io.opentelemetry.api.trace.SpanContext;
@@ -30,6 +31,10 @@ final class DefaultWorkTraces implements WorkTraces {
   private static final AttributeKey<Long> ATTEMPT = AttributeKey.longKey("fence.attempt");
   private static final AttributeKey<String> CODE = AttributeKey.stringKey("fence.code");
   private static final AttributeKey<String> ERROR = AttributeKey.stringKey("error.type");
+  private static final AttributeKey<String> EXCEPTION = AttributeKey.stringKey("exception.type");
+
+  /** The class of a redacted copy, whose text starts with the name of the original's class. */
+  private static final String REDACTED = "dev.handofffence.internal.log.RedactedException";
 
   /**
    * The longest value that {@link WorkRequest#header} accepts. Longer trace headers are omitted.
@@ -117,7 +122,7 @@ final class DefaultWorkTraces implements WorkTraces {
       attempt.span.setStatus(StatusCode.ERROR);
       event.code().ifPresent(code -> attempt.span.setAttribute(ERROR, code));
     }
-    event.error().ifPresent(attempt.span::recordException);
+    event.error().ifPresent(error -> recordType(attempt.span, error));
     attempt.span.end();
   }
 
@@ -128,8 +133,15 @@ final class DefaultWorkTraces implements WorkTraces {
             .spanBuilder(event.code().orElse("call") + " " + event.contract())
             .setAttribute(MESSAGE_ID, event.workId().toString())
             .startSpan();
-    event.error().ifPresent(span::recordException);
+    event.error().ifPresent(error -> recordType(span, error));
     span.setStatus(StatusCode.ERROR).end();
+  }
+
+  /** Omits messages, which can hold personal data, because erasure cannot reach a trace. */
+  private static void recordType(Span span, Throwable error) {
+    String name = error.getClass().getName();
+    String type = name.equals(REDACTED) ? error.toString().split(":", 2)[0] : name;
+    span.addEvent("exception", Attributes.of(EXCEPTION, type));
   }
 
   private SpanBuilder span(String operation, String contract, SpanKind kind) {

@@ -5,7 +5,8 @@ import io.opentelemetry.api.OpenTelemetry;
 
 /**
  * Creates OpenTelemetry spans for enqueueing, attempts and handoffs. The trace context is stored in
- * the job's headers. This class is thread-safe.
+ * the job's headers. A span records the class of an exception, but neither its message nor its
+ * stack trace. This class is thread-safe.
  *
  * <pre>{@code
  * WorkQueue queue = WorkQueue.builder(db).listener(WorkTraces.linked(telemetry)).build();

@@ -16,8 +16,28 @@ record StubEvent(
     Optional<WorkState> state,
     Optional<String> code,
     boolean hasFailed,
-    Map<String, String> headers)
+    Map<String, String> headers,
+    Optional<Throwable> error)
     implements WorkListener.Event {
+
+  StubEvent(
+      int attempt,
+      Optional<WorkState> state,
+      Optional<String> code,
+      boolean hasFailed,
+      Map<String, String> headers) {
+    this(
+        attempt,
+        state,
+        code,
+        hasFailed,
+        headers,
+        hasFailed ? code.map(IllegalStateException::new) : Optional.empty());
+  }
+
+  StubEvent causedBy(Throwable cause) {
+    return new StubEvent(attempt, state, code, hasFailed, headers, Optional.of(cause));
+  }
 
   static StubEvent success() {
     return new StubEvent(1, Optional.of(WorkState.SUCCEEDED), Optional.empty(), false, Map.of());
@@ -45,10 +65,5 @@ record StubEvent(
   @Override
   public Duration duration() {
     return Duration.ofMillis(200);
-  }
-
-  @Override
-  public Optional<Throwable> error() {
-    return hasFailed ? code.map(IllegalStateException::new) : Optional.empty();
   }
 }

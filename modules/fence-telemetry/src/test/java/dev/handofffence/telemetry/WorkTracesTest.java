@@ -5,19 +5,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkRequest;
+import dev.handofffence.internal.log.ApplicationError;
 import io.opentelemetry.api.common.AttributeKey;
+import io.opentelemetry.api.common.Attributes;
 import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.StatusCode;
 import io.opentelemetry.context.Scope;
 import io.opentelemetry.sdk.OpenTelemetrySdk;
 import io.opentelemetry.sdk.testing.exporter.InMemorySpanExporter;
 import io.opentelemetry.sdk.trace.SdkTracerProvider;
+import io.opentelemetry.sdk.trace.data.EventData;
 import io.opentelemetry.sdk.trace.data.SpanData;
 import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the spans of an attempt, and how they are connected to the trace in which the job was
@@ -98,15 +104,29 @@ class WorkTracesTest {
     assertThat(span("process charge-card").getLinks()).hasSize(1);
   }
 
-  @Test
-  void exceptions_areRecordedOnSpans() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void exceptions_areRecordedByTheirClassAlone(boolean isRedacted) {
+    Throwable error = new IOException("550: anna@example.com", new IOException("bob@example.com"));
+    error.addSuppressed(new IOException("cy@example.com"));
+    if (isRedacted) {
+      error = ApplicationError.of(error, each -> "still: " + each.getMessage()).throwable();
+    }
     WorkTraces traces = WorkTraces.linked(telemetry);
-    traces.onAttemptStarted(StubEvent.success());
-    traces.onAttemptFinished(StubEvent.failure("provider_503"));
-    traces.onCallFailed(StubEvent.failure("callback"));
 
-    assertThat(span("process charge-card").getEvents().toString()).contains("provider_503");
-    assertThat(span("callback charge-card").getEvents()).hasSize(1);
+    traces.onAttemptStarted(StubEvent.success());
+    traces.onAttemptFinished(StubEvent.failure("smtp_550").causedBy(error));
+    traces.onCallFailed(StubEvent.failure("callback").causedBy(error));
+    traces.onCallFailed(StubEvent.failure("reconciler").causedBy(error));
+
+    assertThat(exporter.getFinishedSpanItems()).hasSize(3);
+    for (SpanData span : exporter.getFinishedSpanItems()) {
+      assertThat(span.toString()).doesNotContain("example.com");
+      assertThat(span.getEvents())
+          .extracting(EventData::getAttributes)
+          .containsExactly(
+              Attributes.of(AttributeKey.stringKey("exception.type"), "java.io.IOException"));
+    }
   }
 
   @Test
