@@ -7,6 +7,11 @@ import java.util.function.Function;
 record AdapterHandoff<R>(Handoff<Void, R> handoff) implements Handoff<Void, R> {
 
   @Override
+  public Handoff<Void, R> in(Transaction transaction) {
+    return new AdapterHandoff<>(handoff.in(transaction));
+  }
+
+  @Override
   public Handoff<Void, R> ifDenied(WorkExit.NoEffect<R> exit) {
     return new AdapterHandoff<>(handoff.ifDenied(exit));
   }

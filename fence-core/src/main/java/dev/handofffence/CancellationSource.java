@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
  * <pre>{@code
  * try (var source = new CancellationSource(work.cancellation())) {
  *   source.cancelAfter(Duration.ofSeconds(5));
- *   return work.fence().execute(transaction, callback, source.token());
+ *   return renderInvoice(order, source.token());
  * }
  * }</pre>
  */

@@ -3,6 +3,7 @@ package dev.handofffence;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Function;
+import org.jooq.Configuration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +21,32 @@ import org.jspecify.annotations.Nullable;
  * @param <R> the result type
  */
 public interface Handoff<T, R> {
+
+  /**
+   * Runs the handoff in a transaction that you begin and commit. By default, the library begins
+   * one. {@code thenSend} runs your function, verifies the commit with PostgreSQL, and then sends
+   * as it does after any other handoff (protocol section 6).
+   *
+   * <pre>{@code
+   * return work.handOff(tx -> authorizeAndRecord(tx, work))
+   *     .in(fence -> dsl.transaction(cfg -> fence.execute(cfg)))
+   *     .thenSend(key -> succeeded(provider.send(key, work.payload())));
+   * }</pre>
+   *
+   * <p>The library never ends this transaction or changes its timeouts. The rules of {@link
+   * HandoffFence} apply. If your function throws, does not call the fence or does not commit,
+   * nothing is sent and the retry policy applies. A denial has the exit of {@link #ifDenied}.
+   *
+   * <p><b>The transaction commits once per prepared attempt, even if nothing is paid.</b> Write
+   * only after the fence, and in such a way that a retry does not write again. Record the outcome
+   * in the {@linkplain WorkDefinition#onCompletion completion callback}.
+   *
+   * @param transaction begins a transaction, passes it to the fence, commits it and releases its
+   *     connection; called at most once by {@code thenSend}, on its thread
+   * @return a handoff with this setting
+   * @throws FenceException DUR100 if this handoff already has a transaction
+   */
+  Handoff<T, R> in(Transaction transaction);
 
   /**
    * Sets the exit to use if the handoff callback denies the provider call. Default: {@code
@@ -89,6 +116,35 @@ public interface Handoff<T, R> {
    *     application transaction is open
    */
   WorkExit<R> thenSend(SendWith<T, R> send);
+
+  /** The application's own transaction around a handoff. See {@link Handoff#in}. */
+  @FunctionalInterface
+  interface Transaction {
+
+    /**
+     * Begins a transaction, calls the fence and commits. Must roll back if the fence throws, and
+     * must not call the provider.
+     *
+     * @param fence valid for one call, until this method returns
+     * @throws Exception if the transaction fails; nothing is sent
+     */
+    void run(Fence fence) throws Exception;
+  }
+
+  /** The {@link HandoffFence}, bound to one handoff's callback and to the attempt's token. */
+  interface Fence {
+
+    /**
+     * Locks and validates the job, and runs the handoff callback. Call it before you lock or write
+     * any row. It throws an unchecked exception unless the handoff is prepared, so that your
+     * transaction rolls back. After any exception, nothing is sent, even if you catch it.
+     *
+     * @param transaction an open, writable READ COMMITTED transaction
+     * @throws FenceException DUR101 if there is no such transaction, or DUR125 if this fence was
+     *     called before or {@link Transaction#run} has returned
+     */
+    void execute(Configuration transaction);
+  }
 
   /**
    * The provider call that causes the irreversible effect.

@@ -6,20 +6,13 @@ import org.jooq.Configuration;
 /**
  * Decides, in a transaction that you manage, whether an attempt may still cause its effect. The
  * fence checks the claim, lease, permit, scope and epoch. It then runs your authorization callback
- * while still holding the locks that it acquired for these checks. Use {@link WorkContext#handOff}
- * if the library should manage the transaction.
+ * while still holding the locks that it acquired for these checks.
  *
- * <pre>{@code
- * var result = db.transactionResult(tx -> work.fence().execute(tx, callback, work.cancellation()));
- * if (result instanceof OperationResult.Failure<HandoffResult> refused) {
- *   return WorkExit.retryBeforeEffect(refused.problem().code());
- * }
- * if (!result.orElseThrow().handoffPrepared()) {
- *   return WorkExit.failedWithoutEffect("not_authorized");
- * }
- * work.fence().requireCommitted(result.orElseThrow());
- * return WorkExit.succeeded(payments.charge(work.providerKey(), work.payload()));
- * }</pre>
+ * <p>Prefer {@link Handoff#in}, which runs this fence in your transaction and handles its result.
+ * If you call {@code execute} yourself, roll back unless the handoff is prepared, check the token
+ * before the commit and before the send, and never report an exception from the provider as an exit
+ * without effect. The library does not see such a send, so it neither interrupts it nor calls
+ * {@link WorkListener#onHandoff}. A complete example is in docs/fence-execute.md.
  *
  * <p><b>Transactions.</b> A prepared handoff is provisional until you commit. Call the provider
  * only after {@link #requireCommitted} returns. The fence never begins, commits, rolls back or

@@ -20,6 +20,7 @@ public interface WorkContext<P, R> extends Work<P, R> {
    * <p>{@link Handoff#thenSend} starts a transaction, locks the job, runs the callback, commits the
    * transaction and releases the connection. It calls the provider only after the commit is
    * confirmed. If an earlier stage fails, the provider is not called and the retry policy applies.
+   * To begin and commit the transaction yourself, use {@link Handoff#in}.
    *
    * @param callback checks authorization and records the handoff in your own tables
    * @return the handoff, which does not run until {@code thenSend} is called
@@ -47,7 +48,7 @@ public interface WorkContext<P, R> extends Work<P, R> {
    */
   CancellationToken cancellation();
 
-  /** {@return the fence for handoffs in transactions that you manage yourself} */
+  /** {@return the fence, for an executor that needs more control than {@link Handoff#in} gives} */
   HandoffFence fence();
 
   /**

@@ -1,26 +1,17 @@
 package dev.handofffence.shop;
 
 import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
-import static dev.handofffence.WorkExit.failedWithoutEffect;
-import static dev.handofffence.WorkExit.retryBeforeEffect;
 import static dev.handofffence.WorkExit.succeeded;
 import static dev.handofffence.shop.db.Tables.PAYOUT_AUTHORITY;
 import static dev.handofffence.shop.db.Tables.PAYOUT_LEDGER;
-import static java.lang.System.Logger.Level.WARNING;
 
-import dev.handofffence.CancellationToken;
-import dev.handofffence.HandoffFence;
-import dev.handofffence.HandoffResult;
-import dev.handofffence.OperationResult;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
-import java.io.IOException;
 import java.time.Duration;
-import java.util.concurrent.CancellationException;
 import org.jooq.DSLContext;
 
 /**
@@ -33,41 +24,15 @@ record SendPayout(DSLContext dsl, PayoutProvider provider) implements WorkExecut
       WorkContract.of("send-payout", Payout.class, String.class, PROVIDER_KEYED)
           .idempotencyWindow(Duration.ofHours(24));
 
-  private static final System.Logger LOG = System.getLogger(SendPayout.class.getName());
-
   WorkDefinition<Payout, String> definition() {
     return WorkDefinition.of(CONTRACT).execute(this);
   }
 
   @Override
-  public WorkExit<String> execute(WorkContext<Payout, String> work) throws IOException {
-    HandoffFence fence = work.fence();
-    CancellationToken cancellation = work.cancellation();
-    try {
-      OperationResult<HandoffResult> result =
-          dsl.transactionResult(
-              cfg -> {
-                var decision =
-                    fence.execute(
-                        cfg, (tx, token) -> authorizeAndRecord(tx.dsl(), work), cancellation);
-                cancellation.throwIfCanceled(); // before the commit
-                return decision;
-              });
-      if (result instanceof OperationResult.Failure<HandoffResult> refused) {
-        return retryBeforeEffect(refused.problem().code());
-      }
-      if (!result.orElseThrow().handoffPrepared()) {
-        return failedWithoutEffect("payout_denied");
-      }
-      fence.requireCommitted(result.orElseThrow());
-      cancellation.throwIfCanceled(); // before the send
-    } catch (CancellationException e) {
-      return retryBeforeEffect("canceled");
-    } catch (RuntimeException e) {
-      LOG.log(WARNING, "Handoff failed; nothing was sent", e);
-      return retryBeforeEffect("handoff_failed");
-    }
-    return succeeded(provider.send(work.providerKey(), work.payload()));
+  public WorkExit<String> execute(WorkContext<Payout, String> work) {
+    return work.handOff(tx -> authorizeAndRecord(tx, work))
+        .in(fence -> dsl.transaction(cfg -> fence.execute(cfg)))
+        .thenSend(key -> succeeded(provider.send(key, work.payload())));
   }
 
   /**

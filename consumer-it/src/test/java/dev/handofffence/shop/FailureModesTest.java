@@ -2,14 +2,19 @@ package dev.handofffence.shop;
 
 import static dev.handofffence.shop.ShopDatabase.CUSTOMER_1;
 
+import dev.handofffence.WorkDefinition;
+import dev.handofffence.shop.db.durable.Routines;
 import dev.handofffence.test.FakeProvider;
 import dev.handofffence.test.FenceTest;
 import dev.handofffence.test.TestWorker;
 import java.util.UUID;
+import java.util.function.Function;
+import javax.sql.DataSource;
 import org.jooq.DSLContext;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Verifies the shop's executor under fault injection. */
+/** Verifies the shop's executors under fault injection. */
 @FenceTest
 class FailureModesTest {
 
@@ -24,6 +29,45 @@ class FailureModesTest {
           UUID order = UUID.randomUUID();
           db.execute("insert into orders values (?, ?, 1999)", order, CUSTOMER_1);
           return ChargeCard.CONTRACT.request("order-" + order, new Charge(order, CUSTOMER_1, 1999));
+        },
+        bank);
+  }
+
+  @Test
+  void payoutInAJooqTransaction_paysAtMostOnce(TestWorker worker, DSLContext db) {
+    verifyPayout(worker, db, bank -> new SendPayout(db, bank).definition());
+  }
+
+  @Test
+  @Tag("slow")
+  void payoutInAJdbcTransaction_paysAtMostOnce(TestWorker worker, DSLContext db, DataSource pool) {
+    verifyPayout(worker, db, bank -> new JdbcSendPayout(pool, bank).definition());
+  }
+
+  @Test
+  @Tag("slow")
+  void payoutWithTheExplicitFence_paysAtMostOnce(TestWorker worker, DSLContext db) {
+    verifyPayout(worker, db, bank -> new ExplicitSendPayout(db, bank).definition());
+  }
+
+  private static void verifyPayout(
+      TestWorker worker,
+      DSLContext db,
+      Function<PayoutProvider, WorkDefinition<Payout, String>> job) {
+    db.transaction(
+        tx -> {
+          Routines.readScope(tx, "default");
+          tx.dsl()
+              .execute(
+                  "insert into payout_authority values ('default', 1, true) on conflict do nothing");
+        });
+    FakeProvider<String> bank = FakeProvider.returning(() -> "po_1");
+    worker.register(job.apply((key, payout) -> bank.call(key)));
+
+    worker.verifyFailureModes(
+        () -> {
+          String id = UUID.randomUUID().toString();
+          return SendPayout.CONTRACT.request(id, new Payout(id, 1, 25_000));
         },
         bank);
   }

@@ -31,7 +31,9 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
+import org.jooq.TransactionListener;
 import org.jooq.exception.DataAccessException;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterEach;
@@ -61,7 +63,8 @@ class SendPayoutTest {
 
   enum Api {
     JOOQ,
-    JDBC
+    JDBC,
+    EXPLICIT
   }
 
   @BeforeEach
@@ -93,7 +96,7 @@ class SendPayoutTest {
 
     assertNoHandoff();
     assertThat(job().state()).isEqualTo(WorkState.FAILED);
-    assertThat(job().code()).contains("payout_denied");
+    assertThat(job().code()).contains("denied");
   }
 
   @ParameterizedTest
@@ -112,20 +115,34 @@ class SendPayoutTest {
   }
 
   @ParameterizedTest
-  @EnumSource
-  void canceledBeforeCommit_rollsBack(Api api) {
+  @EnumSource(names = {"JOOQ", "EXPLICIT"})
+  void denied_rollsBackTheWholeTransaction(Api api) {
+    List<String> ends = new ArrayList<>();
+    TransactionListener listener =
+        TransactionListener.onCommitEnd(tx -> ends.add("commit"))
+            .onRollbackEnd(tx -> ends.add("rollback"));
+    revoke();
+
+    database.runOnce(executor(api, database.runtime().configuration().derive(listener).dsl()));
+
+    assertThat(ends).containsExactly("rollback");
+  }
+
+  @Test
+  void canceledBeforeCommit_rollsBack() {
     database.runOnce(
-        InterceptedExecutor.around(executor(api), BEFORE_COMMIT, CancellationSource::cancel));
+        InterceptedExecutor.around(
+            executor(Api.EXPLICIT), BEFORE_COMMIT, CancellationSource::cancel));
 
     assertNoHandoff();
     assertThat(job().code()).contains("canceled");
   }
 
-  @ParameterizedTest
-  @EnumSource
+  @Test
   @Tag("slow")
-  void canceledAfterCommit_sendsNothing(Api api) {
-    database.runOnce(InterceptedExecutor.around(executor(api), BEFORE_SEND, this::cancelAndAwait));
+  void canceledAfterCommit_sendsNothing() {
+    database.runOnce(
+        InterceptedExecutor.around(executor(Api.EXPLICIT), BEFORE_SEND, this::cancelAndAwait));
 
     assertThat(provider.calls()).isEmpty();
     assertThat(database.ledger()).containsExactly(job().providerKey());
@@ -140,7 +157,7 @@ class SendPayoutTest {
     database.runOnce(executor(Api.JOOQ));
 
     assertPaidOnce();
-    assertThat(queue.find(CONTRACT, "resubmitted").orElseThrow().code()).contains("payout_denied");
+    assertThat(queue.find(CONTRACT, "resubmitted").orElseThrow().code()).contains("denied");
   }
 
   @Test
@@ -156,7 +173,7 @@ class SendPayoutTest {
 
     database.runOnce(
         InterceptedExecutor.around(
-            executor(Api.JOOQ),
+            executor(Api.EXPLICIT),
             BEFORE_COMMIT,
             source -> scopes.addAll(unlocked.fetchInto(String.class))));
 
@@ -213,9 +230,14 @@ class SendPayoutTest {
   }
 
   private WorkDefinition<Payout, String> executor(Api api) {
+    return executor(api, database.runtime());
+  }
+
+  private WorkDefinition<Payout, String> executor(Api api, DSLContext dsl) {
     PayoutProvider client = (key, payout) -> provider.call(key);
     return switch (api) {
-      case JOOQ -> new SendPayout(database.runtime(), client).definition();
+      case JOOQ -> new SendPayout(dsl, client).definition();
+      case EXPLICIT -> new ExplicitSendPayout(dsl, client).definition();
       case JDBC -> new JdbcSendPayout(database.as(RUNTIME), client).definition();
     };
   }

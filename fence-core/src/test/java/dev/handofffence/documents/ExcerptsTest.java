@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -24,7 +25,10 @@ class ExcerptsTest {
         "consumer-it/src/main/resources/db/migration/V2__payouts.sql",
         "consumer-it/src/test/java/dev/handofffence/shop/JdbcSendPayout.java",
         "examples/comparison/src/test/java/dev/handofffence/comparison/MovingJobsTest.java",
-        "modules/fence-spring-boot-starter/src/test/java/dev/handofffence/spring/TenantSchemasTest.java"
+        "modules/fence-spring-boot-starter/src/test/java/dev/handofffence/spring/TenantSchemasTest.java",
+        "consumer-it/src/main/java/dev/handofffence/shop/ExplicitSendPayout.java",
+        "fence-core/src/main/java/dev/handofffence/internal/handoff/HandoffRowsSql.java",
+        "modules/fence-spring-boot-starter/src/test/java/dev/handofffence/spring/ApplicationTransactionTest.java"
       })
   void excerpts_matchTheSource(String file) throws IOException {
     Path source = Page.REPOSITORY.resolve(file);
@@ -38,6 +42,22 @@ class ExcerptsTest {
 
     assertThat(excerpts).isNotEmpty();
     assertThat(normalize(Files.readString(source))).contains(excerpts);
+  }
+
+  @Test
+  void javadocExamplesThatCallTheFence_areTheTestedCode() throws IOException {
+    Path tested =
+        Page.REPOSITORY.resolve("consumer-it/src/main/java/dev/handofffence/shop/SendPayout.java");
+    Pattern example = Pattern.compile("<pre>\\{@code(.*?)}</pre>", Pattern.DOTALL);
+    List<String> examples =
+        Page.withSuffix(".java").stream()
+            .flatMap(source -> example.matcher(source.text()).results())
+            .map(found -> normalize(found.group(1).replaceAll("(?m)^ *\\*", "")))
+            .filter(code -> code.contains("fence.execute(") || code.contains(".fence()"))
+            .toList();
+
+    assertThat(examples).isNotEmpty();
+    assertThat(normalize(Files.readString(tested))).contains(examples);
   }
 
   @Test

@@ -13,6 +13,11 @@ record RecordingHandoff<T, R>(Handoff<T, R> handoff, RecordedAttempt attempt)
     implements Handoff<T, R> {
 
   @Override
+  public Handoff<T, R> in(Transaction transaction) {
+    return new RecordingHandoff<>(handoff.in(transaction), attempt);
+  }
+
+  @Override
   public Handoff<T, R> ifDenied(WorkExit.NoEffect<R> exit) {
     return new RecordingHandoff<>(handoff.ifDenied(exit), attempt);
   }
