@@ -1,6 +1,6 @@
 package dev.handofffence;
 
-import dev.handofffence.internal.validation.TimeoutMappings;
+import dev.handofffence.internal.validation.LostResponses;
 import java.util.function.Function;
 
 /** The handoff that a {@link ProviderAdapter} gets. It marks mappings as those of an adapter. */
@@ -20,7 +20,7 @@ record AdapterHandoff<R>(Handoff<Void, R> handoff) implements Handoff<Void, R> {
   public <X extends Exception> Handoff<Void, R> ifThrown(
       Class<X> type, Function<? super X, ? extends WorkExit<R>> exit) {
     return new AdapterHandoff<>(
-        handoff.ifThrown(type, new TimeoutMappings.OfAdapter<X, WorkExit<R>>(exit)));
+        handoff.ifThrown(type, new LostResponses.OfAdapter<X, WorkExit<R>>(exit)));
   }
 
   @Override

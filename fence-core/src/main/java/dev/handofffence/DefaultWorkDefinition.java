@@ -4,7 +4,7 @@ import static dev.handofffence.internal.validation.Arguments.invalid;
 import static java.util.Objects.requireNonNull;
 
 import dev.handofffence.internal.validation.Arguments;
-import dev.handofffence.internal.validation.TimeoutMappings;
+import dev.handofffence.internal.validation.LostResponses;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -98,7 +98,7 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
       Class<X> type, Function<? super X, ? extends WorkExit<R>> exit) {
     Arguments.specificException(type);
     requireNonNull(exit, "exit");
-    TimeoutMappings.check(type, exit);
+    LostResponses.check(type, exit);
     return withHandoff("ifThrown", next -> next.ifThrown(type, exit));
   }
 

@@ -62,9 +62,9 @@ public sealed interface WorkDefinition<P, R> permits DefaultWorkDefinition {
    * ambiguous outcome. The rules of {@link Handoff#ifThrown} apply. If the adapter also maps an
    * exception, this mapping is used only if its type is more specific than the adapter's.
    *
-   * <p>If the type covers a timeout of the JDK, such as {@code SocketTimeoutException}, or is one
-   * of the JDK's wrappers, such as {@code ExecutionException}, this method calls the function once
-   * with an example of a timeout.
+   * <p>If the type covers one of the JDK's exceptions for a timeout or a lost connection, such as
+   * {@code SocketException}, or is one of the JDK's wrappers, such as {@code ExecutionException},
+   * this method calls the function once with an example of such a failure.
    *
    * @param <X> the exception type
    * @param type the exception class to match, including subclasses

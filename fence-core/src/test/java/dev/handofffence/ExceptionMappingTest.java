@@ -4,22 +4,28 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchException;
 
-import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
+import java.net.NoRouteToHostException;
+import java.net.ProtocolException;
 import java.net.ServerSocket;
+import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.URLConnection;
+import java.net.UnknownHostException;
 import java.net.http.HttpClient;
 import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpTimeoutException;
+import java.nio.channels.AsynchronousCloseException;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.InterruptedByTimeoutException;
 import java.time.Duration;
 import java.util.List;
@@ -29,14 +35,19 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLHandshakeException;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.FieldSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests which {@code ifThrown} mapping applies, and that none can deny an effect after a timeout.
+ * Tests which {@code ifThrown} mapping applies, and that none can deny an effect after a timeout or
+ * a lost connection.
  */
 class ExceptionMappingTest {
 
@@ -67,6 +78,16 @@ class ExceptionMappingTest {
     private static final long serialVersionUID = 1L;
   }
 
+  /** Has the name of Apache HttpClient's exception for a closed connection. */
+  private static final class NoHttpResponseException extends IOException {
+    private static final long serialVersionUID = 1L;
+  }
+
+  /** Some clients throw a complete error response as an {@code IOException}. */
+  private static final class HttpResponseException extends IOException {
+    private static final long serialVersionUID = 1L;
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void mostSpecificMapping_winsInEitherOrder(boolean isBroadFirst) {
@@ -85,13 +106,13 @@ class ExceptionMappingTest {
   @Test
   void mostSpecificMapping_winsInAnExecutor() {
     WorkDefinition<String, String> executor =
-        Body.executor(
-            newContract(),
-            work ->
-                work.handOff(tx -> true)
-                    .ifThrown(ProviderException.class, e -> WorkExit.rejected("broad"))
-                    .ifThrown(ServerError.class, e -> WorkExit.ambiguous("specific"))
-                    .thenSend(key -> WorkExit.succeeded(fail(new BadGateway()))));
+        WorkDefinition.of(newContract())
+            .execute(
+                work ->
+                    work.handOff(tx -> true)
+                        .ifThrown(ProviderException.class, e -> WorkExit.rejected("broad"))
+                        .ifThrown(ServerError.class, e -> WorkExit.ambiguous("specific"))
+                        .thenSend(key -> WorkExit.succeeded(fail(new BadGateway()))));
 
     assertThat(run(executor).effect()).isEqualTo(Effect.UNKNOWN);
   }
@@ -169,12 +190,12 @@ class ExceptionMappingTest {
   @MethodSource("timeouts")
   void timeout_isAmbiguousWhateverAnExecutorOrAdapterMapsItTo(Exception timeout) {
     WorkDefinition<String, String> executor =
-        Body.executor(
-            newContract(),
-            work ->
-                work.handOff(tx -> true)
-                    .ifThrown(timeout.getClass(), e -> WorkExit.retryBeforeEffect("x"))
-                    .thenSend(key -> WorkExit.succeeded(fail(timeout))));
+        WorkDefinition.of(newContract())
+            .execute(
+                work ->
+                    work.handOff(tx -> true)
+                        .ifThrown(timeout.getClass(), e -> WorkExit.retryBeforeEffect("x"))
+                        .thenSend(key -> WorkExit.succeeded(fail(timeout))));
 
     assertThat(run(executor).effect()).isEqualTo(Effect.UNKNOWN);
     if (!(timeout instanceof ExecutionException)) { // a wrapper, which an adapter may map
@@ -193,12 +214,101 @@ class ExceptionMappingTest {
     assertThat(run(definition).effect()).isEqualTo(Effect.UNKNOWN);
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      classes = {
+        SocketException.class,
+        EOFException.class,
+        SSLException.class,
+        ClosedChannelException.class
+      })
+  void definitionThatDeniesTheEffectOfALostConnection_isRefused(Class<? extends Exception> type) {
+    var definition = throwing(new ProviderException());
+
+    for (WorkExit<String> exit : WITHOUT_EFFECT) {
+      assertThatThrownBy(() -> definition.ifThrown(type, e -> exit))
+          .hasMessageContainingAll("DUR100", type.getSimpleName(), "lost connection");
+    }
+  }
+
+  static Stream<Exception> lostConnections() {
+    return Stream.of(
+        new SocketException("Connection reset"),
+        new EOFException(),
+        new SSLException("Connection reset"),
+        new AsynchronousCloseException(),
+        new ProtocolException("unexpected end of stream"),
+        new NoHttpResponseException(),
+        new UncheckedIOException(new IOException("HTTP/1.1 header parser received no bytes")),
+        causedBy(new CompletionException(new NoHttpResponseException())));
+  }
+
+  @ParameterizedTest
+  @MethodSource("lostConnections")
+  void lostConnection_isAmbiguousUnlessAnAdapterMapsIt(Exception lost) {
+    WorkExit<String> exit = WorkExit.failedWithoutEffect("x");
+    WorkDefinition<String, String> executor =
+        WorkDefinition.of(newContract())
+            .execute(
+                work ->
+                    work.handOff(tx -> true)
+                        .ifThrown(lost.getClass(), e -> exit)
+                        .thenSend(key -> WorkExit.succeeded(fail(lost))));
+
+    assertThat(run(executor).effect()).isEqualTo(Effect.UNKNOWN);
+    assertThat(run(adapter(lost.getClass(), exit, lost)).effect()).isEqualTo(Effect.NO);
+  }
+
+  @ParameterizedTest
+  @FieldSource("WITHOUT_EFFECT")
+  void wrappedLostConnection_isAmbiguousForEveryExitWithoutEffect(WorkExit<String> exit) {
+    var definition =
+        throwing(causedBy(new IOException("Broken pipe")))
+            .ifThrown(ProviderException.class, e -> exit);
+
+    assertThat(run(definition).effect()).isEqualTo(Effect.UNKNOWN);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, NO, FAILED", "true, UNKNOWN, SUSPENDED"})
+  void lostConnection_canBeMappedIfTheSendCheckProvesThatNothingWasWritten(
+      boolean isWritten, Effect effect, WorkState state) {
+    var definition =
+        WorkDefinition.of(newContract())
+            .alwaysAuthorized()
+            .send(
+                work -> {
+                  SendCheck.current().begin();
+                  if (isWritten) {
+                    SendCheck.current().verify();
+                  }
+                  throw causedBy(new SocketException("Connection reset"));
+                })
+            .ifThrown(ProviderException.class, e -> WorkExit.failedWithoutEffect("down"));
+
+    assertThat(run(definition)).returns(effect, Work::effect).returns(state, Work::state);
+  }
+
+  @Test
+  void responseThatIsThrownAsAnIoException_canBeMapped() {
+    var definition =
+        throwing(new HttpResponseException())
+            .ifThrown(HttpResponseException.class, e -> WorkExit.rejected("declined"));
+
+    assertThat(run(definition).effect()).isEqualTo(Effect.NO);
+  }
+
   @Test
   void failureToConnect_canBeMappedToNoEffect() {
     for (Exception thrown :
         List.of(
             new HttpConnectTimeoutException("HTTP connect timed out"),
             new ConnectException(),
+            new NoRouteToHostException(),
+            causedBy(new UnknownHostException()),
+            causedBy(new SSLHandshakeException("certificate expired")),
+            causedBy(
+                new IOException(new ConnectException().initCause(new ClosedChannelException()))),
             causedBy(new HttpConnectTimeoutException("HTTP connect timed out")))) {
       var definition =
           throwing(thrown).ifThrown(thrown.getClass(), e -> WorkExit.failedWithoutEffect("down"));

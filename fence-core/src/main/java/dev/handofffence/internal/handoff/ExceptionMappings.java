@@ -2,7 +2,7 @@ package dev.handofffence.internal.handoff;
 
 import dev.handofffence.WorkExit;
 import dev.handofffence.internal.validation.Arguments;
-import dev.handofffence.internal.validation.TimeoutMappings;
+import dev.handofffence.internal.validation.LostResponses;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -21,15 +21,18 @@ final class ExceptionMappings<R> {
   private record Mapping<X extends Exception, R>(
       Class<X> type, Function<? super X, ? extends WorkExit<R>> function) {
 
-    Optional<WorkExit<R>> apply(Exception thrown) {
+    Optional<WorkExit<R>> apply(Exception thrown, SendWindow window) {
       WorkExit<R> exit =
           Objects.requireNonNull(
               function.apply(type.cast(thrown)), "the ifThrown function returned null");
-      if (TimeoutMappings.isBrokenBy(function, thrown, exit)) {
-        LOG.warn("The outcome is ambiguous: {}", TimeoutMappings.describe(type));
-        return Optional.empty();
+      if (!LostResponses.isBrokenBy(function, thrown, exit)) {
+        return Optional.of(exit);
       }
-      return Optional.of(exit);
+      Optional<WorkExit<R>> unsent = window.closeIfNotSent(exit);
+      if (unsent.isEmpty()) {
+        LOG.warn("The outcome is ambiguous: {}", LostResponses.describe(type));
+      }
+      return unsent;
     }
   }
 
@@ -40,11 +43,11 @@ final class ExceptionMappings<R> {
   }
 
   /** Applies the mapping of the nearest superclass. Returns empty if the outcome is not known. */
-  Optional<WorkExit<R>> exitOf(Exception thrown) {
+  Optional<WorkExit<R>> exitOf(Exception thrown, SendWindow window) {
     for (Class<?> type = thrown.getClass(); type != null; type = type.getSuperclass()) {
       Mapping<?, R> mapping = byType.get(type);
       if (mapping != null) {
-        return mapping.apply(thrown);
+        return mapping.apply(thrown, window);
       }
     }
     return Optional.empty();

@@ -277,6 +277,13 @@ final class SendWindow implements SendCheck {
     return doubt == null ? exit : WorkExit.ambiguous(doubt);
   }
 
+  /**
+   * Like {@link #close(WorkExit)}, but does nothing unless the checks prove that nothing was sent.
+   */
+  synchronized <R> Optional<WorkExit<R>> closeIfNotSent(WorkExit<R> exit) {
+    return !isClosed && provesNotSent() ? Optional.of(close(exit)) : Optional.empty();
+  }
+
   private <R> WorkExit<R> notSent(WorkExit<R> exit) {
     if (exit instanceof WorkExit.Succeeded) { // without a refusal, a lookup may have found it
       return hasRefusedRequest ? WorkExit.ambiguous(Problem.EXIT_CONTRADICTS_SEND.code()) : exit;

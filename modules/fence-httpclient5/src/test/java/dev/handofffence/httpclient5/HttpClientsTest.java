@@ -57,7 +57,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.http.client.HttpComponentsClientHttpRequestFactory;
+import org.springframework.http.client.JdkClientHttpRequestFactory;
 import org.springframework.web.client.RestClient;
+import org.springframework.web.client.RestClientException;
 
 /**
  * The contract of a checked HTTP client. Runs every client that the guides mention against a real
@@ -123,6 +125,46 @@ class HttpClientsTest {
       }
       assertAmbiguous(client, PROVIDER_KEYED, FORMS.get(0), fault, "429");
     }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void lostConnection_isAmbiguousDespiteABroadMapping(Client client) {
+    Caller http = client.create(AN_HOUR, () -> {});
+    assertNotRepeatedByAMapping(() -> transfer(http, bank, FORMS.get(0)));
+  }
+
+  @Test
+  void lostConnectionOfAnUncheckedClient_isAmbiguousDespiteABroadMapping() {
+    RestClient rest =
+        RestClient.builder().requestFactory(new JdkClientHttpRequestFactory()).build();
+    assertNotRepeatedByAMapping(
+        () -> rest.post().uri(bank.url() + "/transfers").retrieve().toBodilessEntity());
+  }
+
+  private void assertNotRepeatedByAMapping(Callable<?> transfer) {
+    var contract =
+        WorkContract.of("job", String.class, String.class, MANUAL_RESOLUTION)
+            .sendTimeLimit(AN_HOUR);
+    worker.register(
+        WorkDefinition.of(contract)
+            .alwaysAuthorized()
+            .send(
+                work -> {
+                  try {
+                    return WorkExit.succeeded(transfer.call().toString());
+                  } catch (IOException e) {
+                    throw new RestClientException("wrapped by an SDK", e);
+                  }
+                })
+            .ifThrown(RestClientException.class, e -> WorkExit.retryBeforeEffect("bank_error")));
+    bank.answer(Bank.DROP, "200");
+
+    Effect effect = worker.run(contract.request("order-1", "42")).effect();
+    worker.advance(Duration.ofMinutes(1));
+
+    assertThat(bank.transfers).hasValue(1);
+    assertThat(effect).isEqualTo(UNKNOWN);
   }
 
   private void assertAmbiguous(Client client, ProviderSafety safety, Form form, String... answers)

@@ -1,8 +1,12 @@
 package dev.handofffence.internal.validation;
 
 import dev.handofffence.WorkExit;
+import java.io.EOFException;
+import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.SocketException;
 import java.net.SocketTimeoutException;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.InterruptedByTimeoutException;
 import java.util.List;
 import java.util.Objects;
@@ -13,13 +17,14 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLException;
 
 /**
- * The rule that an {@code ifThrown} mapping cannot declare a read timeout to have had no effect
- * (protocol section 6). Exception classes are recognized by name, because the modules that define
- * them may be absent.
+ * The rule that an {@code ifThrown} mapping cannot declare a read timeout or a lost connection to
+ * have had no effect (protocol section 6). Exception classes are recognized by name, because the
+ * modules that define them may be absent.
  */
-public final class TimeoutMappings {
+public final class LostResponses {
 
   private static final String HTTP_TIMEOUT = "java.net.http.HttpTimeoutException";
 
@@ -35,16 +40,44 @@ public final class TimeoutMappings {
           "ReadTimeoutException",
           "TimeoutException");
 
-  /** Failures before a request is sent. Some of them extend or wrap one of {@link #TIMEOUTS}. */
+  /** What the JDK, Apache HttpClient, OkHttp and Netty throw if a connection or stream breaks. */
+  private static final Set<String> LOST_CONNECTIONS =
+      Set.of(
+          "SocketException",
+          "EOFException",
+          "SSLException",
+          "ClosedChannelException",
+          "ProtocolException",
+          "NoHttpResponseException",
+          "ConnectionClosedException",
+          "MalformedChunkCodingException",
+          "StreamClosedException",
+          "HttpStreamResetException",
+          "StreamResetException",
+          "ConnectionShutdownException",
+          "PrematureCloseException",
+          "PrematureChannelClosureException",
+          "AbortedException",
+          "NativeIoException");
+
+  /** Failures before a request is sent. Some of them extend or wrap one of the above. */
   private static final Set<String> CONNECT_FAILURES =
-      Set.of("ConnectException", "ConnectTimeoutException", "HttpConnectTimeoutException");
+      Set.of(
+          "ConnectException",
+          "ConnectTimeoutException",
+          "HttpConnectTimeoutException",
+          "UnknownHostException",
+          "NoRouteToHostException",
+          "BindException",
+          "SSLHandshakeException",
+          "SSLPeerUnverifiedException");
 
   /** The maximum number of causes to examine. A chain of causes can be cyclic. */
   private static final int MAX_CAUSE_DEPTH = 20;
 
   /**
-   * A mapping of a provider adapter. It may map an exception whose cause is a timeout, because an
-   * adapter can know that its transport had not sent the request yet.
+   * A mapping of a provider adapter. It may map a lost connection, or an exception whose cause is a
+   * timeout, because an adapter can know that its transport had not sent the request yet.
    */
   public record OfAdapter<X, E>(Function<? super X, ? extends E> exit) implements Function<X, E> {
     @Override
@@ -53,19 +86,40 @@ public final class TimeoutMappings {
     }
   }
 
-  private TimeoutMappings() {}
+  private LostResponses() {}
 
   /** Returns whether the exit that a mapping has returned for an exception breaks the rule. */
   public static boolean isBrokenBy(Function<?, ?> mapping, Exception thrown, WorkExit<?> exit) {
-    return (exit instanceof WorkExit.NoEffect<?> || exit instanceof WorkExit.Rejected<?>)
-        && Stream.<Throwable>iterate(thrown, Objects::nonNull, Throwable::getCause)
-            .limit(mapping instanceof OfAdapter<?, ?> ? 1 : MAX_CAUSE_DEPTH)
-            .takeWhile(cause -> !isOneOf(CONNECT_FAILURES, cause))
-            .anyMatch(cause -> isOneOf(TIMEOUTS, cause));
+    if (!(exit instanceof WorkExit.NoEffect<?> || exit instanceof WorkExit.Rejected<?>)) {
+      return false;
+    }
+    return mapping instanceof OfAdapter<?, ?>
+        ? isOneOf(TIMEOUTS, thrown) && !isOneOf(CONNECT_FAILURES, thrown)
+        : mayHaveLostResponse(thrown);
   }
 
   /**
-   * Detects the mistake before a job runs, if the type covers one of the JDK's timeouts. Only the
+   * Any wrapped {@code IOException} counts, because clients also use that class itself for a lost
+   * connection. An unwrapped one counts only by its name: the application has chosen that subclass,
+   * and some clients throw one for a complete response.
+   */
+  private static boolean mayHaveLostResponse(Exception thrown) {
+    boolean wrapsIoException = false;
+    Throwable cause = thrown;
+    for (int depth = 0; cause != null && depth < MAX_CAUSE_DEPTH; depth++) {
+      if (isOneOf(CONNECT_FAILURES, cause)) {
+        return false;
+      } else if (isOneOf(TIMEOUTS, cause) || isOneOf(LOST_CONNECTIONS, cause)) {
+        return true;
+      }
+      cause = cause.getCause();
+      wrapsIoException |= cause instanceof IOException;
+    }
+    return wrapsIoException;
+  }
+
+  /**
+   * Detects the mistake before a job runs, if the type covers one of the JDK's exceptions. Only the
    * function knows its exit, so it is called with an example.
    */
   public static <X extends Exception> void check(
@@ -77,7 +131,7 @@ public final class TimeoutMappings {
 
   /** Describes a mapping that breaks the rule. */
   public static String describe(Class<?> type) {
-    return "ifThrown(%s) maps a timeout to an exit without effect, but the provider may have processed the request; remove the mapping, or return ambiguous for timeouts"
+    return "ifThrown(%s) maps a timeout or a lost connection to an exit without effect, but the provider may have processed the request; remove the mapping, or return ambiguous for these failures"
         .formatted(type.getSimpleName());
   }
 
@@ -104,6 +158,10 @@ public final class TimeoutMappings {
             timeout,
             new TimeoutException(),
             new InterruptedByTimeoutException(),
+            new SocketException("Connection reset"),
+            new SSLException("Connection reset"),
+            new EOFException(),
+            new ClosedChannelException(),
             new UncheckedIOException(timeout),
             new ExecutionException(timeout),
             new CompletionException(timeout));
