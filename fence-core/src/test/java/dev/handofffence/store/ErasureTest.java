@@ -11,19 +11,26 @@ import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.ScopedRows;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkRows;
+import dev.handofffence.operator.AuditEntry;
 import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that erasure and retention remove data from every table. The list of tables comes from the
@@ -70,6 +77,52 @@ class ErasureTest {
     assertThat(
             store.eraseWork("acme", "other", "order-1", AuditInfo.reason("request").actor("olga")))
         .isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void erasure_keepsWhoRanEachCommandUntilRetentionRemovesIt(boolean erasesScope) {
+    queue.enqueueAndCommit(CHARGE.request("order-1", "x"));
+    AuditInfo audit = AUDIT.actor("ivan");
+    operator.cancel(WorkFilter.all().scope("acme").keyPrefix("order"), audit);
+    if (erasesScope) {
+      operator.flow().pause(FlowTarget.ofScope("acme"), audit);
+      operator.disableScope("acme", AuditInfo.reason("account closed").actor("ivan"));
+    }
+    String kept =
+        "array_agg((kind, login, performed_at) ORDER BY kind) FILTER (WHERE actor = 'ivan')";
+    String before = select(kept, "operator_command", "acme");
+    String fingerprints =
+        select("string_agg(encode(fingerprint, 'hex'), ' ')", "operator_command", "acme");
+
+    if (erasesScope) {
+      eraseScope();
+    } else {
+      store.eraseWork("acme", CHARGE.name(), "order-1", AuditInfo.reason("request"));
+    }
+
+    assertThat(select(kept, "operator_command", "acme")).isEqualTo(before);
+    assertThat(contents("acme"))
+        .doesNotContain("anna", "keyPrefix")
+        .doesNotContain(fingerprints.split(" ", -1));
+    assertThat(exportedCommandsOf("ivan"))
+        .hasSize(erasesScope ? 3 : 1)
+        .allSatisfy(
+            entry -> {
+              assertThat(entry.login()).contains(DurableDatabase.OPERATOR);
+              assertThat(entry.reason()).contains("erased");
+              assertThat(entry.arguments()).isEmpty();
+            });
+
+    DatabaseClock.stop(database).advance(Duration.ofDays(8));
+    store.purge(RetentionPolicy.of(Duration.ofDays(1), Duration.ofDays(7)), Duration.ofHours(1));
+    assertThat(exportedCommandsOf("ivan")).isEmpty();
+  }
+
+  private List<AuditEntry> exportedCommandsOf(String actor) {
+    List<AuditEntry> entries = new ArrayList<>();
+    operator.exportHistory(Instant.EPOCH, Instant.parse("2200-01-01T00:00:00Z"), entries::add);
+    return entries.stream().filter(entry -> entry.actor().equals(Optional.of(actor))).toList();
   }
 
   @Test
