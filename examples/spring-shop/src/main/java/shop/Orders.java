@@ -68,8 +68,10 @@ class Orders {
   void recordPayment(UUID id, Work<?, String> work) {
     ShopOrder order = lock(id);
     if (work.effect() == Effect.NO) {
-      order.payment =
-          work.state() == WorkState.CANCELED ? "canceled" : work.code().orElse("failed");
+      boolean isCanceled = order.canceled || work.state() == WorkState.CANCELED;
+      String unpaid = isCanceled ? "canceled" : work.code().orElse("failed");
+      order.payment = order.payment.equals("refunded") ? "repaid_twice" : unpaid;
+      order.reference = null;
     } else if (work.effect() == Effect.YES) {
       order.payment = "paid";
       order.reference = work.reference().or(work::result).orElse(null);
@@ -83,9 +85,17 @@ class Orders {
   }
 
   void recordRefund(UUID id, Work<?, String> work) {
-    if (work.effect() != Effect.UNKNOWN) {
-      lock(id).payment = work.effect() == Effect.YES ? "refunded" : "refund_failed";
+    ShopOrder order = lock(id);
+    boolean wasReversed = order.reference == null;
+    if (work.effect() == Effect.YES) {
+      order.payment = wasReversed ? "repaid_twice" : "refunded";
+    } else if (work.effect() == Effect.NO) {
+      order.payment = wasReversed ? "canceled" : "refund_failed";
     }
+  }
+
+  boolean mayRefund(UUID id, String payment) {
+    return payment.equals(lock(id).reference);
   }
 
   private void refund(ShopOrder order) {

@@ -31,7 +31,7 @@ class Payments {
   @Bean
   WorkDefinition<String, String> refundPayment(StripeAccount stripe, Orders orders) {
     return WorkDefinition.of(REFUND)
-        .alwaysAuthorized()
+        .authorize((tx, work) -> orders.mayRefund(UUID.fromString(work.key()), work.payload()))
         .sendWith(stripe.refund(payment -> RefundCreateParams.builder().setPaymentIntent(payment)))
         .onCompletion((tx, work) -> orders.recordRefund(UUID.fromString(work.key()), work));
   }

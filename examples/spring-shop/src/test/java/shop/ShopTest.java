@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
@@ -187,6 +188,36 @@ class ShopTest {
     cancel();
     assertThat(payment()).isEqualTo("refunded");
     assertThat(stripe.refunds()).hasSize(1);
+  }
+
+  @Test
+  void returnedDebit_reopensTheOrderAndIsNotRefunded() throws Exception {
+    pay(DEBIT);
+    deliver(stripe.update("pi_1", "succeeded"));
+    runJobs();
+    deliver(stripe.dispute("pi_1", "insufficient_funds"));
+    runJobs();
+    assertThat(payment()).isEqualTo("insufficient_funds");
+    cancel();
+    assertThat(stripe.refunds()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, canceled, 0", "false, repaid_twice, 1"})
+  void returnedDebit_deniesARefundThatIsStillWaiting(boolean waits, String payment, int refunds)
+      throws Exception {
+    pay(DEBIT);
+    deliver(stripe.update("pi_1", "succeeded"));
+    runJobs();
+    if (waits) {
+      stripe.respondNext(429, "{\"error\": {}}", Map.of("Retry-After", "3000"));
+    }
+    cancel();
+    deliver(stripe.dispute("pi_1", "insufficient_funds"));
+    runJobs();
+    worker.advance(Duration.ofHours(2));
+    assertThat(payment()).isEqualTo(payment);
+    assertThat(stripe.refunds()).hasSize(refunds);
   }
 
   @Test

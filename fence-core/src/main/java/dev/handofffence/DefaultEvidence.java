@@ -15,6 +15,7 @@ final class DefaultEvidence<R> implements Evidence<R> {
     RULED_OUT,
     NOT_FOUND,
     REJECTED,
+    REVERSED,
     PENDING,
     UNKNOWN
   }
@@ -63,6 +64,10 @@ final class DefaultEvidence<R> implements Evidence<R> {
     return new DefaultEvidence<>(Kind.REJECTED, null, ExitCodes.sanitize(code));
   }
 
+  static <R> Evidence<R> reversed(String code) {
+    return new DefaultEvidence<>(Kind.REVERSED, null, ExitCodes.sanitize(code));
+  }
+
   static <R> Evidence<R> pending(String reference, Duration timeout) {
     WorkExits.checkPending(reference, timeout);
     return new DefaultEvidence<>(Kind.PENDING, null, null, reference, timeout, List.of());
@@ -76,13 +81,19 @@ final class DefaultEvidence<R> implements Evidence<R> {
     for (Evidence<R> each : Objects.requireNonNull(operations, "operations")) {
       if (!Objects.requireNonNull(each, "operation").isUnknown() && each.reference().isEmpty()) {
         throw Arguments.invalid(
-            "each operation must be unknown(), pending(), or applied() or rejected() with a reference(..), but one was "
+            "each operation must be unknown(), pending(), or applied(), rejected() or reversed() with a reference(..), but one was "
                 + each
                 + " without a reference");
       }
     }
-    List<Evidence<R>> all =
+    List<Evidence<R>> reports =
         operations.stream().flatMap(each -> each.operations().stream()).toList();
+    var reversed =
+        reports.stream().filter(Evidence::isReversed).map(each -> each.reference()).toList();
+    List<Evidence<R>> all =
+        reports.stream()
+            .filter(each -> each.isReversed() || !reversed.contains(each.reference()))
+            .toList();
     if (all.size() < 2) {
       return all.isEmpty() ? notFound() : all.get(0);
     }
@@ -109,8 +120,9 @@ final class DefaultEvidence<R> implements Evidence<R> {
   @Override
   public Evidence<R> reference(String operation) {
     Arguments.reference(operation);
-    if (kind != Kind.APPLIED && kind != Kind.REJECTED) {
-      throw Arguments.invalid("only applied() and rejected() evidence can be given a reference");
+    if (kind != Kind.APPLIED && kind != Kind.REJECTED && kind != Kind.REVERSED) {
+      throw Arguments.invalid(
+          "only applied(), rejected() and reversed() evidence can be given a reference");
     } else if (!several.isEmpty()) {
       throw Arguments.invalid("each operation of allOf() already has its own reference");
     }
@@ -125,6 +137,11 @@ final class DefaultEvidence<R> implements Evidence<R> {
   @Override
   public boolean isApplied() {
     return kind == Kind.APPLIED;
+  }
+
+  @Override
+  public boolean isReversed() {
+    return kind == Kind.REVERSED;
   }
 
   @Override

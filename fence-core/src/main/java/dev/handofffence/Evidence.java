@@ -94,6 +94,23 @@ public sealed interface Evidence<R> permits DefaultEvidence {
   }
 
   /**
+   * Reports that the provider has taken an operation back for good, such as a returned debit. A
+   * webhook or a reconciler can report this, and must name the operation.
+   *
+   * <p>The operation's successes no longer count, whenever they arrive. Unless another request or
+   * operation does, the effect becomes {@link Effect#NO} with this code. There is no conflict, and
+   * nothing is sent again (protocol section 5). Use {@link #rejected} instead if the provider can
+   * still undo the reversal, or collect again under the same reference.
+   *
+   * @param <R> the result type
+   * @param code the provider's reason, normalized as for {@link #rejected}
+   * @return the evidence
+   */
+  static <R> Evidence<R> reversed(String code) {
+    return DefaultEvidence.reversed(code);
+  }
+
+  /**
    * Reports that the outcome cannot be determined yet. Reconciliation is retried later.
    *
    * @param <R> the result type
@@ -108,12 +125,13 @@ public sealed interface Evidence<R> permits DefaultEvidence {
    * than one. Two applied operations are a conflict of the kind {@code DUPLICATE_EFFECT}.
    *
    * <p>The accessors of the returned evidence describe the first applied operation, or else a
-   * pending one, or else an unknown one, or else the first rejected one.
+   * pending one, or else an unknown one, or else the first rejected or reversed one. A reversal
+   * replaces the other reports of its operation.
    *
    * @param <R> the result type
-   * @param operations each is {@link #applied} or {@link #rejected} with a {@linkplain
-   *     #reference(String) reference}, {@link #pending} if it has not finished, or {@link #unknown}
-   *     if it could not be read
+   * @param operations each is {@link #applied}, {@link #rejected} or {@link #reversed} with a
+   *     {@linkplain #reference(String) reference}, {@link #pending} if it has not finished, or
+   *     {@link #unknown} if it could not be read
    * @return the evidence; {@link #notFound} if the list is empty
    * @throws FenceException DUR100 if an element is other evidence, or lacks its reference
    */
@@ -127,7 +145,7 @@ public sealed interface Evidence<R> permits DefaultEvidence {
    * @param operation the provider's ID of the operation, 1 to 255 characters
    * @return a copy with this reference
    * @throws FenceException DUR100 if the reference is invalid, or unless this evidence is {@link
-   *     #applied} or {@link #rejected}
+   *     #applied}, {@link #rejected} or {@link #reversed}
    */
   Evidence<R> reference(String operation);
 
@@ -136,6 +154,9 @@ public sealed interface Evidence<R> permits DefaultEvidence {
 
   /** {@return whether the effect is known to have occurred} */
   boolean isApplied();
+
+  /** {@return whether the provider has taken the operation back for good} */
+  boolean isReversed();
 
   /** {@return whether the provider has no record of the job} */
   boolean isNotFound();
@@ -152,7 +173,7 @@ public sealed interface Evidence<R> permits DefaultEvidence {
   /** {@return the provider's result, if available} */
   Optional<R> result();
 
-  /** {@return the provider's reason if this is a rejection, otherwise empty} */
+  /** {@return the provider's reason if this is a rejection or a reversal, otherwise empty} */
   Optional<String> rejectionCode();
 
   /**

@@ -202,7 +202,7 @@ from (
       durable.work_history.code as event_code,
       case
         when durable.work_history.event in (
-          'outcome', 'late_outcome'
+          'outcome', 'late_outcome', 'reversed'
         ) then durable.work_history.reason
         when durable.work_history.step = 2 then (
           select durable.permit.reference
@@ -217,7 +217,7 @@ from (
       durable.work_history.actor as event_actor,
       case
         when not (durable.work_history.event in (
-          'outcome', 'late_outcome'
+          'outcome', 'late_outcome', 'reversed'
         )) then durable.work_history.reason
       end as event_reason,
       recorded.login as event_login,

@@ -16,7 +16,7 @@ CREATE TABLE orders
     reference    text
 );
 
-COMMENT ON COLUMN orders.payment IS 'open, paid, refunding, refunded, refund_failed, or the code of an unsuccessful charge.';
+COMMENT ON COLUMN orders.payment IS 'open, paid, refunding, refunded, refund_failed, repaid_twice, or the code of an unsuccessful charge.';
 COMMENT ON COLUMN orders.reference IS 'The ID of the successful PaymentIntent.';
 
 INSERT INTO customer VALUES (1, 'cus_1', 'ada@example.com', true), (2, 'cus_2', 'ben@example.com', false);

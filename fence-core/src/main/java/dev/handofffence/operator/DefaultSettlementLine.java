@@ -13,18 +13,23 @@ final class DefaultSettlementLine implements SettlementLine {
   private final String reference;
   private final Optional<UUID> providerKey;
   private final Optional<String> rejectionCode;
+  private final boolean isReversed;
 
   DefaultSettlementLine(
-      String reference, Optional<UUID> providerKey, Optional<String> rejectionCode) {
+      String reference,
+      Optional<UUID> providerKey,
+      Optional<String> rejectionCode,
+      boolean isReversed) {
     Arguments.reference(reference);
     this.rejectionCode = rejectionCode.flatMap(code -> Evidence.rejected(code).rejectionCode());
     this.reference = reference;
     this.providerKey = providerKey;
+    this.isReversed = isReversed;
   }
 
   @Override
   public SettlementLine providerKey(UUID key) {
-    return new DefaultSettlementLine(reference, Optional.of(key), rejectionCode);
+    return new DefaultSettlementLine(reference, Optional.of(key), rejectionCode, isReversed);
   }
 
   @Override
@@ -43,21 +48,30 @@ final class DefaultSettlementLine implements SettlementLine {
   }
 
   @Override
+  public boolean isReversed() {
+    return isReversed;
+  }
+
+  @Override
   public boolean equals(@Nullable Object other) {
     return other instanceof DefaultSettlementLine that
         && reference.equals(that.reference)
         && providerKey.equals(that.providerKey)
-        && rejectionCode.equals(that.rejectionCode);
+        && rejectionCode.equals(that.rejectionCode)
+        && isReversed == that.isReversed;
   }
 
   @Override
   public int hashCode() {
-    return Objects.hash(reference, providerKey, rejectionCode);
+    return Objects.hash(reference, providerKey, rejectionCode, isReversed);
   }
 
   /** Omits the reference and the provider key. */
   @Override
   public String toString() {
-    return "SettlementLine[" + rejectionCode.orElse("applied") + "]";
+    return "SettlementLine["
+        + (isReversed ? "reversed: " : "")
+        + rejectionCode.orElse("applied")
+        + "]";
   }
 }

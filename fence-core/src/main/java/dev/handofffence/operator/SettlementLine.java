@@ -20,11 +20,12 @@ public sealed interface SettlementLine permits DefaultSettlementLine {
    * @throws FenceException DUR100 if the reference is invalid
    */
   static SettlementLine applied(String reference) {
-    return new DefaultSettlementLine(reference, Optional.empty(), Optional.empty());
+    return new DefaultSettlementLine(
+        reference, Optional.empty(), Optional.empty(), /* isReversed= */ false);
   }
 
   /**
-   * Creates the line of an operation that the provider has definitively rejected or reversed.
+   * Creates the line of an operation that the provider has definitively rejected.
    *
    * @param reference the provider's ID of the operation
    * @param code the provider's reason
@@ -32,7 +33,22 @@ public sealed interface SettlementLine permits DefaultSettlementLine {
    * @throws FenceException DUR100 if the reference is invalid
    */
   static SettlementLine rejected(String reference, String code) {
-    return new DefaultSettlementLine(reference, Optional.empty(), Optional.of(code));
+    return new DefaultSettlementLine(
+        reference, Optional.empty(), Optional.of(code), /* isReversed= */ false);
+  }
+
+  /**
+   * Creates the line of an operation that the provider has taken back for good, as in {@link
+   * Evidence#reversed}.
+   *
+   * @param reference the provider's ID of the operation
+   * @param code the provider's reason
+   * @return the line
+   * @throws FenceException DUR100 if the reference is invalid
+   */
+  static SettlementLine reversed(String reference, String code) {
+    return new DefaultSettlementLine(
+        reference, Optional.empty(), Optional.of(code), /* isReversed= */ true);
   }
 
   /**
@@ -53,8 +69,11 @@ public sealed interface SettlementLine permits DefaultSettlementLine {
   Optional<UUID> providerKey();
 
   /**
-   * {@return the provider's reason if it has definitively rejected the operation, as in {@link
-   * Evidence#rejected}; empty if the operation was applied}
+   * {@return the provider's reason if it has rejected or reversed the operation; empty if the
+   * operation was applied}
    */
   Optional<String> rejectionCode();
+
+  /** {@return whether the provider has taken the operation back for good} */
+  boolean isReversed();
 }

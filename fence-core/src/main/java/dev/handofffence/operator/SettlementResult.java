@@ -23,7 +23,7 @@ public interface SettlementResult {
    */
   List<Job> duplicates();
 
-  /** {@return the lines that match no job, whether applied or rejected, each once} */
+  /** {@return the lines that match no job, whatever their status, each once} */
   List<SettlementLine> withoutJob();
 
   /** {@return the jobs that succeeded in the period, and that no report has listed} */

@@ -164,7 +164,7 @@ class PendingOutcomeTest {
   void invalidOutcome_changesNothing() {
     Payment payment = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
     assertThatThrownBy(() -> payment.complete("pi_1", Evidence.ruledOut()))
-        .hasMessageContaining("applied() or rejected()");
+        .hasMessageContaining("applied(), rejected() or reversed()");
     assertThatThrownBy(() -> payment.complete("a\0", Evidence.applied("paid")))
         .hasMessageContaining("reference");
     assertThatThrownBy(() -> payment.complete("pi_1", Evidence.applied("x".repeat(2 << 20))))

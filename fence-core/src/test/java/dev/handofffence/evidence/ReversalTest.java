@@ -6,18 +6,24 @@ import static dev.handofffence.evidence.Bank.Reply.PAY_THEN_TIME_OUT;
 import static dev.handofffence.evidence.Bank.Reply.TIME_OUT;
 import static dev.handofffence.evidence.Shop.ORDER;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.Effect;
+import dev.handofffence.Evidence;
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkExit;
 import dev.handofffence.evidence.Bank.Operation;
+import dev.handofffence.evidence.Bank.Reply;
 import dev.handofffence.evidence.Shop.Channel;
 import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.WorkConflict;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a reversed payment does not stay paid, whatever else has happened to its job. */
@@ -49,7 +55,7 @@ class ReversalTest {
     "MANUAL_RESOLUTION, AFTER_A_DECLINE, WEBHOOK",
     "MANUAL_RESOLUTION, REPEATED_BY_A_WEBHOOK, SETTLEMENT"
   })
-  void reversal_disputesASuccessWithoutAReference(
+  void plainRejection_disputesASuccessWithoutAReference(
       ProviderSafety safety, History history, Channel channel) {
     Operation paid = succeed(safety, history);
 
@@ -63,7 +69,7 @@ class ReversalTest {
   }
 
   @Test
-  void successWebhookThatArrivesAfterTheReversal_doesNotRestoreTheEffect() {
+  void successWebhookThatArrivesAfterARejection_doesNotRestoreTheEffect() {
     Operation paid = succeed(RECONCILE_BEFORE_RETRY, History.AFTER_A_TIMEOUT);
 
     shop.webhook(paid.decline());
@@ -111,6 +117,193 @@ class ReversalTest {
     assertThat(result.changed()).isOne();
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
     assertThat(shop.callbacks(ORDER)).extracting("effect").containsExactly(Effect.NO, Effect.YES);
+  }
+
+  /** A is the attempt's answer, S the webhook of the success, D a decline and R the reversal. */
+  @ParameterizedTest
+  @CsvSource({
+    "ACCEPT, ASR",
+    "ACCEPT, ARS",
+    "ACCEPT, RAS",
+    "ACCEPT, SRA",
+    "ACCEPT, ASDR",
+    "ACCEPT, ADSR",
+    "PAY, AR",
+    "PAY, RA",
+    "PAY, ADR",
+    "PAY, SARD",
+    "PAY_THEN_TIME_OUT, ASR",
+    "PAY_THEN_TIME_OUT, ARS",
+    "PAY_THEN_TIME_OUT, RSA",
+    "PAY_THEN_TIME_OUT, SDAR"
+  })
+  void reversal_endsWithNoAndItsCodeInAnyOrder(Reply reply, String order) {
+    shop.deploy(RECONCILE_BEFORE_RETRY);
+    shop.namesSuccesses = false;
+    String[] events = order.split("A", -1);
+    shop.bank.beforeResponse = debit -> deliver(debit, events[0]);
+    shop.attempt(ORDER, reply);
+
+    deliver(shop.bank.first(ORDER), events[1]);
+
+    assertReversed();
+    assertThat(shop.bank.requests(ORDER)).isOne();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "RECONCILE_BEFORE_RETRY, FOUND_BY_A_LOOKUP",
+    "PROVIDER_KEYED, AFTER_A_TIMEOUT",
+    "PROVIDER_KEYED, AFTER_A_FAILOVER",
+    "MANUAL_RESOLUTION, AFTER_A_DECLINE"
+  })
+  void reversalInAReport_isNoFinding(ProviderSafety safety, History history) {
+    Operation paid = succeed(safety, history);
+
+    var line = SettlementLine.reversed(paid.reference, "returned").providerKey(paid.providerKey);
+    assertThat(shop.reconcile(false, line).agrees()).isTrue();
+    assertThat(shop.reconcile(false, SettlementLine.applied(paid.reference)).agrees()).isTrue();
+
+    assertReversed();
+  }
+
+  enum Found {
+    ALONE,
+    WITH_ITS_SUCCESS,
+    IN_AN_INCOMPLETE_LIST,
+    AFTER_A_LOSS
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void reversalInALookup_endsTheJob(Found found) {
+    shop.deploy(RECONCILE_BEFORE_RETRY);
+    shop.enqueue(ORDER, PAY_THEN_TIME_OUT);
+    shop.disconnectStandby();
+    shop.run();
+    if (found == Found.AFTER_A_LOSS) {
+      shop.failOver();
+    }
+    Operation debit = shop.bank.first(ORDER);
+    var reversal = Evidence.<String>reversed("returned").reference(debit.reference);
+    shop.reconciles = true;
+    shop.reconciler =
+        (work, cancellation) ->
+            switch (found) {
+              case ALONE -> reversal;
+              case WITH_ITS_SUCCESS, AFTER_A_LOSS ->
+                  Evidence.allOf(List.of(Shop.evidence(debit), reversal));
+              case IN_AN_INCOMPLETE_LIST -> Evidence.allOf(List.of(Evidence.unknown(), reversal));
+            };
+
+    shop.runLater();
+
+    assertReversed();
+    assertThat(shop.bank.requests(ORDER)).isOne();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "PAY, true, YES",
+    "PAY, false, UNKNOWN",
+    "PAY_THEN_TIME_OUT, true, UNKNOWN",
+    "ACCEPT, true, UNKNOWN"
+  })
+  void anotherRequest_stillCounts(Reply second, boolean isNamed, Effect effect) {
+    shop.deploy(RECONCILE_BEFORE_RETRY);
+    shop.namesSuccesses = isNamed;
+    shop.attempt(ORDER, PAY_THEN_TIME_OUT, second);
+    shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
+    shop.runLater();
+
+    shop.reverse(shop.bank.first(ORDER));
+
+    assertThat(shop.effect(ORDER)).isEqualTo(effect);
+  }
+
+  @Test
+  void reversalBeforeAnyAttempt_stopsTheJobAndDoesNotAnswerItsRetry() {
+    shop.deploy(RECONCILE_BEFORE_RETRY);
+    shop.enqueue(ORDER, PAY_THEN_TIME_OUT);
+    deliver(shop.bank.create(ORDER, shop.work(ORDER).providerKey(), Bank.Status.DECLINED), "SR");
+    assertReversed();
+    assertThat(shop.bank.requests(ORDER)).isZero();
+
+    shop.retry(shop.byId(ORDER).includingRejected());
+    shop.run();
+
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+  }
+
+  @Test
+  void onlyALaterCorrection_overridesAReversal() {
+    shop.attempt(ORDER, Reply.ACCEPT);
+    Operation debit = shop.bank.first(ORDER).pay();
+    shop.resolve(shop.byId(ORDER), Shop.evidence(debit));
+    shop.reverse(debit);
+    assertReversed();
+
+    shop.correct(shop.byId(ORDER), Shop.evidence(debit));
+    shop.reverse(debit);
+
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
+    assertThat(shop.work(ORDER).code()).isEmpty();
+    assertThatThrownBy(() -> shop.correct(shop.byId(ORDER), Evidence.reversed("returned")))
+        .hasMessageContainingAll("DUR100", "REVERSED");
+  }
+
+  @Test
+  void reversalWithoutAReference_failsTheLookup() {
+    shop.deploy(RECONCILE_BEFORE_RETRY);
+    shop.reconciles = true;
+    shop.ifAbsent = Evidence.reversed("returned");
+    shop.attempt(ORDER, TIME_OUT);
+
+    shop.runLater();
+
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+    assertThat(shop.store.operator().failingCalls(shop.byId(ORDER), 1)).hasSize(1);
+  }
+
+  @Test
+  void chargebackOfADebitThatWasCollectedAgain_isListed() {
+    shop.attempt(ORDER, Reply.ACCEPT);
+    Operation debit = shop.bank.first(ORDER);
+    shop.webhook(debit.decline());
+    shop.retry(shop.byId(ORDER).includingRejected());
+    shop.run(
+        work ->
+            work.handOff(tx -> true)
+                .thenSend(key -> WorkExit.pending(debit.reference, shop.pendingTimeout)));
+    shop.webhook(debit.pay());
+    var rejected = SettlementLine.rejected(debit.reference, "charged_back");
+    assertThat(shop.reconcile(false, rejected, SettlementLine.applied(debit.reference)).agrees())
+        .isTrue();
+
+    assertThat(shop.reconcileLine(rejected).contradicted()).hasSize(1);
+    assertThat(shop.reconcileLine(rejected).contradicted()).hasSize(1);
+    assertThat(shop.conflicts(ORDER)).containsExactly(WorkConflict.Kind.REJECTED_EFFECT);
+
+    shop.reverse(debit);
+    assertReversed();
+  }
+
+  private void deliver(Operation debit, String events) {
+    for (int i = 0; i < events.length(); i++) {
+      switch (events.charAt(i)) {
+        case 'S' -> shop.webhook(debit, Shop.Match.BY_PROVIDER_KEY, Bank.Status.PAID);
+        case 'D' -> shop.webhook(debit, Shop.Match.BY_PROVIDER_KEY, Bank.Status.DECLINED);
+        default -> shop.reverse(debit);
+      }
+    }
+  }
+
+  private void assertReversed() {
+    shop.runLater();
+    assertThat(shop.callbacks(ORDER)).last().extracting("effect").isEqualTo(Effect.NO);
+    assertThat(shop.work(ORDER).code()).contains("returned");
+    assertThat(shop.conflicts(ORDER)).isEmpty();
+    assertThat(shop.view(ORDER).needsAttention()).isFalse();
   }
 
   /** Lets the job succeed without naming its operation, and returns that operation. */

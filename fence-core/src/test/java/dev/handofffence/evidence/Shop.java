@@ -248,6 +248,13 @@ final class Shop implements AutoCloseable {
         : queue.reportOutcome(deployed, operation.reference, evidence(status));
   }
 
+  /** Delivers a webhook which says that the bank has taken an operation back for good. */
+  OutcomeStatus reverse(Operation operation) {
+    tick();
+    return queue.reportOutcome(
+        deployed, operation.providerKey, operation.reference, Evidence.reversed("returned"));
+  }
+
   /** Reports the current status of an operation, which must be paid or declined. */
   void report(Operation operation, Channel channel) {
     SettlementLine line =

@@ -31,7 +31,8 @@ public record Report(Fact fact, String resultFormat) {
       WorkContract<?, R> contract, String reference, Evidence<R> evidence, int maxResultBytes) {
     Arguments.reference(reference);
     if (!evidence.isApplied() && evidence.rejectionCode().isEmpty()) {
-      throw Arguments.invalid("evidence must be applied() or rejected(), but was " + evidence);
+      throw Arguments.invalid(
+          "evidence must be applied(), rejected() or reversed(), but was " + evidence);
     } else if (!evidence.reference().orElse(reference).equals(reference)) {
       throw Arguments.invalid("the evidence must not have another reference");
     }
@@ -61,6 +62,8 @@ public record Report(Fact fact, String resultFormat) {
     if (evidence.operations().size() > 1) {
       throw Arguments.invalid(
           "only a reconciler can report several operations at once; report each on its own");
+    } else if (evidence.isReversed() && reference == null) {
+      throw Arguments.invalid("reversed() evidence must name its operation; add reference(..)");
     }
     return Fact.reported(
         kindOf(evidence),
@@ -76,7 +79,7 @@ public record Report(Fact fact, String resultFormat) {
     } else if (evidence.isPending()) {
       return Fact.Kind.ACCEPTED;
     } else if (evidence.rejectionCode().isPresent()) {
-      return Fact.Kind.REJECTED;
+      return evidence.isReversed() ? Fact.Kind.REVERSED : Fact.Kind.REJECTED;
     }
     return evidence.isNotFound() ? Fact.Kind.NOT_FOUND : Fact.Kind.ABSENT;
   }

@@ -180,7 +180,7 @@ public sealed interface Cause {
       to.change.settlement =
           new Change.Settlement(
               to.before.effect() == Effect.UNKNOWN && to.ledger.effect() != Effect.UNKNOWN,
-              OverruledLines.check(to, lines));
+              DifferingLines.check(to, lines));
     }
   }
 

@@ -54,8 +54,8 @@ public final class Change {
    * What a settlement report has found out about the job.
    *
    * @param resolves whether the effect was unknown, and is now known
-   * @param contradictions the kinds of all conflicts, new or not, except a reversal that an
-   *     operator has decided and the report does not question
+   * @param contradictions the kinds of all conflicts, new or not, except a dispute that an operator
+   *     has decided and the report does not question
    */
   public record Settlement(boolean resolves, Set<WorkConflict.Kind> contradictions) {}
 

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * One thing that is known about a job's effect (protocol section 5). Facts are only ever added.
  *
  * @param generation the lease generation of the attempt that the fact is about, or 0 if it is not
- *     about one attempt. A loss has a generation of its own, which places it among the attempts.
+ *     about one attempt. A loss has a generation of its own, which places it among the attempts. A
+ *     reversal has that of the last attempt that can have created its operation.
  * @param revision the job's revision when the fact was added. A lookup rules out only what has a
  *     lower revision.
  * @param reference the provider's ID of the operation, if known
@@ -43,6 +44,8 @@ public record Fact(
     APPLIED,
     /** The provider definitively rejected the operation. */
     REJECTED,
+    /** The provider has taken the operation back for good. */
+    REVERSED,
     /** A lookup found no operation that had or can still have an effect. */
     ABSENT,
     /** A lookup found nothing after the declared delay. That closes only losses. */
@@ -85,9 +88,11 @@ public record Fact(
     return new Fact(kind, source, 0, 0, reference, code, result, null, 0);
   }
 
-  Fact at(int newRevision) {
+  /** Returns the fact as it is added to a job with the given revision and lease generation. */
+  Fact at(int newRevision, int lastClaim) {
+    int attempt = kind == Kind.REVERSED ? lastClaim : generation;
     return new Fact(
-        kind, source, generation, newRevision, reference, code, result, declaration, failover);
+        kind, source, attempt, newRevision, reference, code, result, declaration, failover);
   }
 
   public Fact about(@Nullable String operation) {
@@ -119,7 +124,7 @@ public record Fact(
   private Effect verdict() {
     return switch (kind) {
       case APPLIED -> Effect.YES;
-      case REJECTED -> Effect.NO;
+      case REJECTED, REVERSED -> Effect.NO;
       case NOT_SENT, UNANSWERED, ACCEPTED, ABSENT, NOT_FOUND, LOST, LISTED, UNLISTED ->
           Effect.UNKNOWN;
     };
@@ -130,7 +135,7 @@ public record Fact(
     return switch (kind) {
       case UNANSWERED, LOST -> true;
       case ACCEPTED, APPLIED, REJECTED -> isOfAttempt();
-      case NOT_SENT, ABSENT, NOT_FOUND, LISTED, UNLISTED -> false;
+      case NOT_SENT, REVERSED, ABSENT, NOT_FOUND, LISTED, UNLISTED -> false;
     };
   }
 
@@ -139,7 +144,7 @@ public record Fact(
     return switch (kind) {
       case ABSENT, NOT_FOUND -> true;
       case REJECTED -> reference == null && !isOfAttempt();
-      case NOT_SENT, UNANSWERED, ACCEPTED, APPLIED, LOST, LISTED, UNLISTED -> false;
+      case NOT_SENT, UNANSWERED, ACCEPTED, APPLIED, REVERSED, LOST, LISTED, UNLISTED -> false;
     };
   }
 

@@ -60,7 +60,8 @@ final class History {
         change.addEvent(0, text(fact.kind()), null, null, null);
       } else if (code != null && fact.source() != commandedBy) {
         reporter = fact.isOfAttempt() ? "worker" : text(fact.source());
-        String name = fact.isOfAttempt() ? "late_outcome" : "outcome";
+        String outcome = fact.is(Fact.Kind.REVERSED) ? "reversed" : "outcome";
+        String name = fact.isOfAttempt() ? "late_outcome" : outcome;
         int generation = fact.source() == Fact.Source.WORKER ? fact.generation() : 0;
         change.addEvent(generation, name, code, reporter, fact.reference());
       }
@@ -85,7 +86,7 @@ final class History {
   private static @Nullable String codeOf(Fact fact) {
     return switch (fact.kind()) {
       case APPLIED -> requireNonNullElse(fact.code(), "succeeded");
-      case NOT_SENT, UNANSWERED, ACCEPTED, REJECTED, ABSENT, NOT_FOUND ->
+      case NOT_SENT, UNANSWERED, ACCEPTED, REJECTED, REVERSED, ABSENT, NOT_FOUND ->
           requireNonNullElse(fact.code(), text(fact.kind()));
       case LOST, LISTED, UNLISTED -> null;
     };

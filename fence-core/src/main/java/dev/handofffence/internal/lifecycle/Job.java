@@ -182,7 +182,7 @@ public final class Job {
     Losses losses = new Losses(this);
     losses.addFailovers();
     List<Fact> added = new ArrayList<>(losses.facts());
-    facts.unmatched().values().forEach(fact -> added.add(fact.at(nextRevision())));
+    facts.unmatched().values().forEach(fact -> added.add(fact.at(nextRevision(), row.generation)));
     return ledger(facts.permits(), added);
   }
 

@@ -62,6 +62,8 @@ final class Ledger {
   /** The lookups that have found no effect of the requests before them. */
   final List<Fact> lookups;
 
+  final List<Fact> reversals;
+
   private final Effect effect;
 
   /**
@@ -81,6 +83,7 @@ final class Ledger {
     }
     reports.addAll(outcomes);
     this.lookups = only(outcomes, Fact::rulesOutRequests);
+    this.reversals = only(outcomes, each -> each.is(Kind.REVERSED));
     findRequests();
     this.openRequests = only(requests, Request::isOpen);
     findOperations();
@@ -111,8 +114,16 @@ final class Ledger {
     for (Request request : sent) {
       List<Request> answers = only(sent, later -> !request.isAnswered() && later.answers(request));
       answers.sort(comparingInt(Request::generation));
+      // A loss can stand for several attempts, so one operation does not account for it.
+      boolean isReversed =
+          !request.isLoss()
+              && !only(reversals, each -> soleOrigins(each, sent).contains(request)).isEmpty();
       requests.add(
-          new Request(request.report(), request.permit(), request.isRuledOut(), first(answers)));
+          new Request(
+              request.report(),
+              request.permit(),
+              request.isRuledOut() || isReversed,
+              first(answers)));
     }
   }
 
@@ -134,7 +145,28 @@ final class Ledger {
         Operation.of(
             about,
             only(requests, request -> about.contains(request.report())),
-            only(reports, finding -> overrules(finding, reference))));
+            only(reports, finding -> overrules(finding, reference)),
+            only(reversals, reversal -> reverses(reversal, about.get(0)))));
+  }
+
+  /** Returns the requests that can have created a reversed operation, if they have no other. */
+  private static List<Request> soleOrigins(Fact reversal, List<Request> all) {
+    List<Request> origins =
+        only(all, each -> each.beganBefore(reversal) && each.canHaveCreated(reversal.reference()));
+    return shareOneOperation(origins) ? origins : List.of();
+  }
+
+  /** A report without a reference is reversed only if it cannot be about another operation. */
+  private boolean reverses(Fact reversal, Fact report) {
+    if (report.reference() != null) {
+      return Objects.equals(report.reference(), reversal.reference());
+    }
+    List<Request> origins =
+        report.isOfAttempt()
+            ? only(requests, each -> each.report().equals(report))
+            : possibleOrigins(report);
+    List<Request> reversed = soleOrigins(reversal, requests);
+    return !reversed.isEmpty() && reversed.containsAll(origins);
   }
 
   /**
@@ -490,8 +522,9 @@ final class Ledger {
 
   /** Returns the code of the most recent rejection. */
   String rejectionCode() {
-    return rejection()
-        .map(Rejection::code)
+    return reversal()
+        .map(Fact::code)
+        .or(() -> rejection().map(Rejection::code))
         .or(() -> rejections().max(comparingInt(Fact::revision)).map(Fact::code))
         .orElse("rejected");
   }
@@ -510,7 +543,23 @@ final class Ledger {
         .filter(
             fact -> fact.isRejection() && fact.revision() > last.map(Request::endedAt).orElse(0))
         .max(comparingInt(Fact::revision))
-        .map(fact -> rejection(0, fact));
+        .or(this::reversal)
+        .map(fact -> rejection(fact.generation(), fact));
+  }
+
+  /** Returns the newest reversal, unless its operation is known to precede the last attempt. */
+  Optional<Fact> reversal() {
+    Optional<Request> last = attempts().max(comparingInt(Request::endedAt));
+    return reversals.stream()
+        .filter(each -> last.isEmpty() || mayBeOf(last.get(), each))
+        .max(comparingInt(Fact::revision));
+  }
+
+  private boolean mayBeOf(Request attempt, Fact reversal) {
+    return soleOrigins(reversal, requests).contains(attempt)
+        || (sightingsOf(reversal.reference()).stream().anyMatch(Fact::isOfAttempt)
+            ? Objects.equals(attempt.report().reference(), reversal.reference())
+            : attempt.beganBefore(reversal));
   }
 
   private Optional<Fact> rejectionOf(Request answered) {

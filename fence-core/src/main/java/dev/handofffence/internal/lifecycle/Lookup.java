@@ -127,12 +127,16 @@ public record Lookup(
     } else if (answer.isRejection()
         && !ledger.isAccountedFor(answer.reference())
         && (!hasAttempt || ledger.hasOneOrigin(answer.reference()))) {
-      return new Cause.Resolved(answer.about(null));
+      return resolved(Fact.Kind.REJECTED, answer.code());
     } else if (open.stream().allMatch(ledger::wasMissed)) {
       return new Cause.Inconclusive(null, quietSince, null);
     }
-    Fact notFound = Fact.reported(Fact.Kind.NOT_FOUND, answer.source(), null, null, null);
-    return new Cause.Resolved(notFound.foundBy(answer.declared()));
+    return resolved(Fact.Kind.NOT_FOUND, null);
+  }
+
+  private Cause resolved(Fact.Kind kind, @Nullable String code) {
+    return new Cause.Resolved(
+        Fact.reported(kind, answer.source(), null, code, null).foundBy(answer.declared()));
   }
 
   private static boolean mayStillSend(Sender worker, Job job, Ledger ledger) {

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * about it (protocol section 5). A report without a reference describes an operation of its own.
  *
  * @param attempts the attempts that the provider has answered with this operation
- * @param successes the reported successes, except those that an operator has since ruled out
+ * @param successes the reported successes, except those that an operator or a reversal has voided
  * @param rejections the reported rejections, except those that a later pending report has
  *     superseded
  * @param isOpen whether the operation was accepted, and its outcome is missing
@@ -28,13 +28,15 @@ record Operation(
    *
    * @param reports all reports about the operation, at least one
    * @param findings the operators' findings of no effect that apply to the operation
+   * @param reversals the reversals that are known to be about the operation
    */
-  static Operation of(List<Fact> reports, List<Request> attempts, List<Fact> findings) {
+  static Operation of(
+      List<Fact> reports, List<Request> attempts, List<Fact> findings, List<Fact> reversals) {
     List<Fact> current =
         only(
             reports,
             each -> findings.stream().allMatch(ruling -> ruling.revision() <= each.revision()));
-    List<Fact> successes = only(current, Fact::isSuccess);
+    List<Fact> successes = only(current, each -> each.isSuccess() && outlasts(each, reversals));
     List<Fact> rejections =
         only(reports, report -> report.isRejection() && !isSuperseded(report, attempts));
     // A finding that voids a success also closes the pending report that came before it.
@@ -46,10 +48,20 @@ record Operation(
     return new Operation(reports.get(0).reference(), attempts, successes, rejections, isOpen);
   }
 
+  /** Only an operator who knew of a reversal can overrule it. */
+  private static boolean outlasts(Fact success, List<Fact> reversals) {
+    return only(
+            reversals,
+            each ->
+                success.source() != Fact.Source.OPERATOR || each.revision() >= success.revision())
+        .isEmpty();
+  }
+
   /** Whether an operator has retried the job, and the provider has accepted the operation again. */
   private static boolean isSuperseded(Fact rejection, List<Request> attempts) {
     for (Request later : attempts) {
       if (later.report().is(Fact.Kind.ACCEPTED)
+          && !rejection.is(Fact.Kind.REVERSED)
           && canBeOlder(rejection, later)
           && attempts.stream().anyMatch(earlier -> wasKnownBefore(earlier, later))) {
         return true;

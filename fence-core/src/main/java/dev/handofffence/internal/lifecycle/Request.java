@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param report the loss, or the attempt's last word
  * @param permit null for a loss, and for an attempt whose permit the store does not have
- * @param isRuledOut whether a later lookup at the request's destination has ruled out an effect
+ * @param isRuledOut whether a later lookup at the request's destination has ruled out an effect, or
+ *     the only operation that it can have created was reversed
  * @param answeredBy a later attempt with the same live key that got an answer. If this request had
  *     created an operation, the provider would have answered with that operation.
  */
@@ -54,7 +55,7 @@ record Request(
     return switch (report.kind()) {
       case ACCEPTED, APPLIED, REJECTED -> true;
       case UNANSWERED, LOST -> false;
-      case NOT_SENT, ABSENT, NOT_FOUND, LISTED, UNLISTED ->
+      case NOT_SENT, REVERSED, ABSENT, NOT_FOUND, LISTED, UNLISTED ->
           throw new IllegalStateException("Not a request: " + report);
     };
   }
@@ -80,5 +81,9 @@ record Request(
         && generation() > earlier.generation()
         && endedAt() > earlier.report.revision()
         && declared().sharesKeyWith(earlier.declared());
+  }
+
+  boolean beganBefore(Fact reversal) {
+    return isLoss() ? endedAt() < reversal.revision() : generation() <= reversal.generation();
   }
 }

@@ -250,7 +250,7 @@ class ArrivalOrderTest {
         case ON_TIME, EXPIRY ->
             attempts.set(step.attempt - 1, permits.get(step.attempt - 1).settled(request(step)));
         case LATE, LOSS -> added.add(request(step));
-        case WEBHOOK, RECONCILER, OPERATOR -> added.add(step.evidence().at(revision));
+        case WEBHOOK, RECONCILER, OPERATOR -> added.add(step.evidence().at(revision, 0));
       }
       return new Facts(declared, attempts, concat(outcomes, added), revision + 1);
     }

@@ -98,19 +98,22 @@ final class SettlementFile {
     String code = field(record, CODE, "");
     if (reference.indexOf(REPLACEMENT_CHARACTER) >= 0) {
       throw malformed(number, "it is not valid UTF-8");
-    } else if (!status.equals("applied") && !status.equals("rejected")) {
-      throw malformed(number, "status must be applied or rejected");
+    } else if (!List.of("applied", "rejected", "reversed").contains(status)) {
+      throw malformed(number, "status must be applied, rejected or reversed");
     } else if (status.equals("applied") && !code.isEmpty()) {
-      throw malformed(number, "only a rejected operation can have a code");
+      throw malformed(number, "only a rejected or reversed operation can have a code");
     } else if (code.lines().count() > 1) {
       throw malformed(number, "code must not contain a line break");
     }
     Optional<UUID> key = providerKey(number, field(record, PROVIDER_KEY, ""));
     try {
+      String reason = code.isEmpty() ? status : code;
       SettlementLine line =
-          status.equals("applied")
-              ? SettlementLine.applied(reference)
-              : SettlementLine.rejected(reference, code.isEmpty() ? status : code);
+          switch (status) {
+            case "applied" -> SettlementLine.applied(reference);
+            case "reversed" -> SettlementLine.reversed(reference, reason);
+            default -> SettlementLine.rejected(reference, reason);
+          };
       return key.map(line::providerKey).orElse(line);
     } catch (FenceException e) {
       throw malformed(number, "reference must have 1 to 255 printable characters");

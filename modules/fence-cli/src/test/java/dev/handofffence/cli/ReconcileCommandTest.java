@@ -99,6 +99,17 @@ class ReconcileCommandTest {
   }
 
   @Test
+  void reversedLine_isNoFinding() throws IOException {
+    write(
+        "reference,provider_key,status,code\nch_1,%1$s,applied,\nch_1,%1$s,reversed,R01\n"
+            .formatted(ambiguous));
+
+    assertThat(shell.fence(reconcile("--yes")).exit()).isZero();
+    assertThat(effect()).isEqualTo(Effect.NO);
+    assertThat(queue.find(CHARGE, "café").orElseThrow().code()).contains("R01");
+  }
+
+  @Test
   void severalConflicts_areAcknowledgedAtOnce_exceptADispute() throws IOException {
     write(
         "reference,provider_key,status\nch_1,"

@@ -42,16 +42,4 @@ interface Charges<X extends Exception> {
   default Optional<Charge> approved() throws X {
     return list().stream().filter(charge -> "succeeded".equals(charge.getStatus())).findFirst();
   }
-
-  default boolean isDisputedDebit() throws X {
-    return approved().map(Charge::getDisputed).orElse(false) && isBankDebit();
-  }
-
-  default boolean isBankDebit() throws X {
-    return approved()
-        .map(Charge::getPaymentMethodDetails)
-        .map(Charge.PaymentMethodDetails::getType)
-        .filter(type -> type.endsWith("_debit") || type.endsWith("_bank_account"))
-        .isPresent();
-  }
 }

@@ -112,13 +112,17 @@ record DefaultStripeSettlements(WorkOperator operator, JobTypes types, @Nullable
         kind == Kind.REFUND
             ? Operation.of(stripe.v1().refunds().retrieve(id, options))
             : Operation.of(stripe.v1().paymentIntents().retrieve(id, options));
-    return operation.outcomes(kind, Charges.of(stripe, id, options)).stream()
+    return operation.outcomes(kind, stripe, options).stream()
         .filter(outcome -> !outcome.isPending())
         .map(
             outcome ->
                 outcome
                     .rejectionCode()
-                    .map(code -> SettlementLine.rejected(id, code))
+                    .map(
+                        code ->
+                            outcome.isReversed()
+                                ? SettlementLine.reversed(id, code)
+                                : SettlementLine.rejected(id, code))
                     .orElse(SettlementLine.applied(id)))
         .map(line -> line.providerKey(providerKey))
         .toList();

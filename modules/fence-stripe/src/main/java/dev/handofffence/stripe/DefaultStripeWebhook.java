@@ -15,7 +15,6 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The implementation of {@link StripeWebhook}. */
@@ -29,9 +28,6 @@ final class DefaultStripeWebhook implements StripeWebhook {
   private static final Response BUSY = new Views.Response(503, "BUSY");
   private static final Response IGNORED = new Views.Response(200, "IGNORED");
   private static final Response CUSTOMER_ACTION = new Views.Response(200, "CUSTOMER_ACTION");
-
-  /** The statuses of a dispute in which the money has been taken back. */
-  private static final Set<String> WITHDRAWN = Set.of("needs_response", "under_review", "lost");
 
   private final WorkQueue queue;
   private final DefaultStripeAccount account;
@@ -141,7 +137,8 @@ final class DefaultStripeWebhook implements StripeWebhook {
   /** A dispute has none of the payment's metadata, and the PaymentIntent stays succeeded. */
   private Response handleDispute(Json dispute) throws StripeException {
     Optional<String> id = dispute.text("payment_intent");
-    if (id.isEmpty() || !WITHDRAWN.contains(dispute.text("status").orElse(""))) {
+    String status = dispute.text("status").orElse("");
+    if (id.isEmpty() || !Disputes.WITHDRAWN.contains(status)) {
       return IGNORED;
     }
     StripeClient stripe = account.transport().client();
@@ -149,9 +146,10 @@ final class DefaultStripeWebhook implements StripeWebhook {
         Operation.of(stripe.v1().paymentIntents().retrieve(id.get(), account.options().build()));
     Response response = IGNORED;
     for (Job job : types.jobsOf(Kind.PAYMENT.object, payment.metadata())) {
-      if (chargesOf(payment.id()).isBankDebit()) {
-        response =
-            report(job, payment, Evidence.rejected(dispute.text("reason").orElse("returned")));
+      Optional<String> type = chargesOf(payment.id()).approved().flatMap(Disputes::debitType);
+      if (type.isPresent()) {
+        String reason = dispute.text("reason").orElse(null);
+        response = report(job, payment, Disputes.evidence(type.get(), status, reason));
       }
     }
     return response;

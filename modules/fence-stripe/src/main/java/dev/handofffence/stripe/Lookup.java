@@ -116,7 +116,7 @@ final class Lookup {
       if (kind != Kind.REFUND && operation.awaitsCustomer(charges)) {
         awaitingCustomer.add(operation);
       }
-      found.put(operation.id(), operation.outcomes(kind, charges));
+      found.put(operation.id(), operation.outcomes(kind, stripe, options));
     }
   }
 }

@@ -3,9 +3,12 @@ package dev.handofffence.stripe;
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
+import com.stripe.StripeClient;
+import com.stripe.exception.StripeException;
 import com.stripe.model.PaymentIntent;
 import com.stripe.model.Refund;
 import com.stripe.model.StripeError;
+import com.stripe.net.RequestOptions;
 import dev.handofffence.Evidence;
 import dev.handofffence.WorkExit;
 import java.time.Duration;
@@ -13,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -97,7 +101,8 @@ record Operation(String id, String status, @Nullable String failure, Map<String,
       // A hold that was released or has expired did take place.
       case "canceled" ->
           kind == Kind.HOLD && charges.approved().isPresent() ? applied : Evidence.rejected(status);
-      case "failed" -> Evidence.rejected(requireNonNullElse(failure, status));
+      // Only a refund has this status, which is final even after a success.
+      case "failed" -> Evidence.reversed(requireNonNullElse(failure, status));
       case NEEDS_METHOD ->
           failure == null || awaitsCustomer(charges)
               ? Evidence.unknown()
@@ -110,10 +115,11 @@ record Operation(String id, String status, @Nullable String failure, Map<String,
    * Returns all that has happened, with the reference. A returned debit leaves its PaymentIntent
    * succeeded, so it has two outcomes.
    */
-  <X extends Exception> List<Evidence<String>> outcomes(Kind kind, Charges<X> charges) throws X {
-    Evidence<String> evidence = evidence(kind, charges);
-    if (kind == Kind.PAYMENT && evidence.isApplied() && charges.isDisputedDebit()) {
-      return List.of(evidence, Evidence.<String>rejected("disputed").reference(id));
+  List<Evidence<String>> outcomes(Kind kind, StripeClient stripe, RequestOptions options)
+      throws StripeException {
+    Evidence<String> evidence = evidence(kind, Charges.of(stripe, id, options));
+    if (kind == Kind.PAYMENT && evidence.isApplied()) {
+      return Stream.concat(Stream.of(evidence), Disputes.of(stripe, id, options).stream()).toList();
     }
     return List.of(
         evidence.isUnknown() ? Evidence.pending(id, timeToWait()) : evidence.reference(id));

@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
  * .amount_capturable_updated}; {@code refund.updated} and {@code .failed}; {@code
  * charge.dispute.created} and {@code .closed}.
  *
- * <p>The dispute of a bank debit rejects its payment, because that is how Stripe reports a debit
- * that fails after its success (https://docs.stripe.com/payments/ach-direct-debit). Other disputes
- * change nothing.
+ * <p>A failed refund is {@linkplain Evidence#reversed reversed}. So is a disputed ACH or SEPA
+ * debit, and any other bank debit whose dispute is lost. While a debit can still be won back, its
+ * success is disputed. Inquiries and the disputes of other payments change nothing.
  */
 public sealed interface StripeWebhook permits DefaultStripeWebhook {
 

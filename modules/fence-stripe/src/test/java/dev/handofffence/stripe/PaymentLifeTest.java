@@ -147,16 +147,38 @@ class PaymentLifeTest extends StripeFixture {
     FakeStripe.Event success = stripe.update("pi_1", "succeeded");
     FakeStripe.Event dispute = stripe.dispute("pi_1", "insufficient_funds");
     deliver(isInOrder ? success : dispute);
-    assertThat(deliver(isInOrder ? dispute : success)).isEqualTo("CONFLICT");
-    assertThat(job(CHARGE).effect()).isEqualTo(UNKNOWN);
-    assertThat(WorkOperator.of(database).conflicts())
-        .singleElement()
-        .asString()
-        .contains("REJECTED_EFFECT");
+    deliver(isInOrder ? dispute : success);
+    assertThat(job(CHARGE).effect()).isEqualTo(NO);
+    assertThat(job(CHARGE).code()).contains("insufficient_funds");
+    assertThat(WorkOperator.of(database).conflicts()).isEmpty();
   }
 
   @ParameterizedTest
-  @CsvSource({"pm_usBankAccount_success, UNKNOWN", "pm_card_visa, YES"})
+  @CsvSource({
+    "us_bank_account, needs_response, NO",
+    "sepa_debit, under_review, NO",
+    "nz_bank_account, needs_response, UNKNOWN",
+    "nz_bank_account, won, YES",
+    "us_bank_account, warning_needs_response, YES"
+  })
+  void disputedDebit_isReversedOnlyOnceThatIsFinal(
+      String type, String status, Effect effect, DataSource database) {
+    rewrite = body -> body.replace("us_bank_account", type).replace("lost", status);
+    pay("pm_usBankAccount_success");
+    stripe.update("pi_1", "succeeded");
+    FakeStripe.Event lost = stripe.dispute("pi_1", "fraudulent");
+    waitHours(25);
+    assertThat(job(CHARGE).effect()).isEqualTo(effect);
+    deliver(stripe.sign(rewrite.apply(lost.body()), Instant.now()));
+    assertThat(job(CHARGE).effect()).isEqualTo(effect);
+
+    deliver(lost);
+    assertThat(job(CHARGE).effect()).isEqualTo(NO);
+    assertThat(WorkOperator.of(database).conflicts()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"pm_usBankAccount_success, NO", "pm_card_visa, YES"})
   void lookupAfterADispute_findsOnlyACardPaymentPaid(String method, Effect effect) {
     stripe.failNextAfterProcessing();
     pay(method);

@@ -26,8 +26,11 @@ import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
 import okhttp3.OkHttpClient;
+import okhttp3.Response;
+import okhttp3.ResponseBody;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -62,6 +65,9 @@ abstract class StripeFixture {
 
   /** GET requests for these paths fail. */
   final List<String> brokenPaths = new CopyOnWriteArrayList<>();
+
+  /** Changes the body of each response. */
+  volatile UnaryOperator<String> rewrite = body -> body;
 
   final List<CustomerAction> actions = new CopyOnWriteArrayList<>();
   final StripeAccount account =
@@ -100,7 +106,9 @@ abstract class StripeFixture {
                   throw new IOException("unavailable");
                 }
               }
-              return chain.proceed(chain.request());
+              Response response = chain.proceed(chain.request());
+              String body = rewrite.apply(response.body().string());
+              return response.newBuilder().body(ResponseBody.create(body, null)).build();
             })
         .build();
   }

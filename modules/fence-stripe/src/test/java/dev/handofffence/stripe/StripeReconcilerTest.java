@@ -263,14 +263,13 @@ class StripeReconcilerTest extends StripeFixture {
   }
 
   @Test
-  void debitThatWasReturnedWithoutAnEvent_isAConflict(DataSource database) {
+  void debitThatWasReturnedWithoutAnEvent_failsWithTheBanksCode(DataSource database) {
     pay("pm_usBankAccount_success");
     stripe.update("pi_1", "succeeded");
     stripe.dispute("pi_1", "insufficient_funds");
     waitHours(25);
-    assertJob(CHARGE, SUSPENDED, UNKNOWN);
-    assertThat(WorkOperator.of(database).conflicts())
-        .singleElement()
-        .matches(WorkConflict::isResolutionRequired);
+    assertJob(CHARGE, WorkState.FAILED, NO);
+    assertThat(job(CHARGE).code()).contains("insufficient_funds");
+    assertThat(WorkOperator.of(database).conflicts()).isEmpty();
   }
 }

@@ -4,13 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.Effect;
-import dev.handofffence.Evidence;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.SettlementResult;
-import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -128,15 +126,15 @@ class StripeSettlementsTest extends StripeFixture {
   }
 
   @Test
-  void returnedDebit_isContradictedUntilItIsResolved() throws IOException {
+  void returnedDebit_isReversedWithoutAFinding() throws IOException {
     pay(DEBIT);
     deliver(stripe.update("pi_1", "succeeded"));
     check();
     stripe.dispute("pi_1", "insufficient_funds");
     row("dispute", "dp_1", "pi_1", BANK);
-    assertThat(check().contradicted()).hasSize(1);
+    assertThat(check().agrees()).isTrue();
+    assertJob(CHARGE, WorkState.SUCCEEDED, Effect.NO);
 
-    operator.resolve(WorkFilter.byKey(KEY), Evidence.rejected("returned"), AUDIT);
     row("charge", "py_1", "pi_1", BANK);
     assertThat(check().agrees()).isTrue();
     assertThat(operator.conflicts()).isEmpty();

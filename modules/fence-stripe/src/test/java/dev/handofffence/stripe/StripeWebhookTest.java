@@ -77,10 +77,11 @@ class StripeWebhookTest extends StripeFixture {
   }
 
   @Test
-  void refundThatFailsAfterItsSuccess_isAConflict() {
+  void refundThatFailsAfterItsSuccess_isReversed() {
     refund(() -> {});
-    assertThat(deliver(stripe.update("re_1", "failed"))).isEqualTo("CONFLICT");
-    assertJob(REFUND, SUCCEEDED, UNKNOWN);
+    assertThat(deliver(stripe.update("re_1", "failed"))).isEqualTo("RECORDED");
+    assertJob(REFUND, SUCCEEDED, Effect.NO);
+    assertThat(job(REFUND).code()).contains("expired_or_canceled_card");
   }
 
   @Test

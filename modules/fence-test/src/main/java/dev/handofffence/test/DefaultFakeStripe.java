@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
@@ -78,7 +79,7 @@ final class DefaultFakeStripe implements FakeStripe {
   /** The payments that a bank has approved. */
   private final Set<String> approved = new HashSet<>();
 
-  private final Set<String> disputed = new HashSet<>();
+  private final Map<String, Map<String, String>> disputes = new HashMap<>();
   private final HttpServer server;
   private final Map<String, Stored> replies = new HashMap<>();
   private final Map<String, Created> created = new LinkedHashMap<>();
@@ -183,7 +184,7 @@ final class DefaultFakeStripe implements FakeStripe {
     created.clear();
     declines.clear();
     approved.clear();
-    disputed.clear();
+    disputes.clear();
     planned.clear();
     nextStatus = null;
     failsAfterProcessing = false;
@@ -212,10 +213,10 @@ final class DefaultFakeStripe implements FakeStripe {
     if (!approved.contains(id) || !find(id).status().equals("succeeded")) {
       throw new IllegalArgumentException(id + " is not a payment that has succeeded");
     }
-    disputed.add(id);
-    return event(
-        "charge.dispute.closed",
-        Map.of("id", "du_1", "object", "dispute", PAYMENT, id, "reason", reason, "status", "lost"));
+    var dispute =
+        Map.of("id", "du_1", "object", "dispute", PAYMENT, id, "reason", reason, "status", "lost");
+    disputes.put(id, dispute);
+    return event("charge.dispute.closed", dispute);
   }
 
   private Created find(String id) {
@@ -470,6 +471,10 @@ final class DefaultFakeStripe implements FakeStripe {
     return switch (name) {
       case "payment_intents" -> list(PAYMENT, query, matching("customer", query));
       case "charges" -> charges(query.getOrDefault(PAYMENT, ""));
+      case "disputes" -> {
+        var found = Stream.ofNullable(disputes.get(query.get(PAYMENT))).toList();
+        yield reply(200, Map.of("object", "list", "data", found, "has_more", false));
+      }
       case "refunds" -> list(REFUND, query, matching(PAYMENT, query));
       case "search" ->
           list(
@@ -507,7 +512,7 @@ final class DefaultFakeStripe implements FakeStripe {
               "status",
               "succeeded",
               "disputed",
-              disputed.contains(payment),
+              disputes.containsKey(payment),
               "payment_method_details",
               Map.of("type", type)));
     }

@@ -209,7 +209,8 @@ final class HistoryExportSql {
     Field<UUID> id = column(page, WORK.WORK_ID);
     var history = WORK_HISTORY;
     // The history has the reference of a reported outcome in place of a reason.
-    Condition isReport = history.EVENT.in(inline("outcome"), inline("late_outcome"));
+    Condition isReport =
+        history.EVENT.in(inline("outcome"), inline("late_outcome"), inline("reversed"));
     Field<String> ofAttempt =
         field(
             select(PERMIT.REFERENCE)

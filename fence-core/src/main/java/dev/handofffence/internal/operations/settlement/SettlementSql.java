@@ -128,7 +128,10 @@ final class SettlementSql {
         row.get(foreign.SOURCE),
         Optional.ofNullable(row.get(foreign.REFERENCE)),
         Optional.ofNullable(row.get(foreign.CODE))
-            .filter(code -> row.get(foreign.KIND) == FactKind.rejected),
+            .filter(
+                code ->
+                    row.get(foreign.KIND) == FactKind.rejected
+                        || row.get(foreign.KIND) == FactKind.reversed),
         Optional.ofNullable(row.get(foreign.PROVIDER_KEY)),
         Optional.ofNullable(row.get(foreign.SCOPE_ID)),
         List.of(row.get(foreign.CONTRACTS).split(",", -1)),

@@ -108,6 +108,7 @@ final class SortedLines implements AutoCloseable {
       out.writeLong(entry.job.workId().getLeastSignificantBits());
       out.writeUTF(entry.line.reference());
       out.writeUTF(entry.line.rejectionCode().orElse(""));
+      out.writeBoolean(entry.line.isReversed());
     }
     out.flush();
     unsorted.clear();
@@ -122,6 +123,9 @@ final class SortedLines implements AutoCloseable {
       JobKey job = JobKey.of(in.readLong(), new UUID(in.readLong(), in.readLong()));
       String reference = in.readUTF();
       String code = in.readUTF();
+      if (in.readBoolean()) {
+        return new Entry(job, SettlementLine.reversed(reference, code));
+      }
       return new Entry(
           job,
           code.isEmpty()

@@ -10,13 +10,13 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Finds the lines of a settlement report that repeat an outcome which an operator has overruled
- * (protocol section 7). Such a line is either old, or the outcome has returned. The ledger cannot
- * tell which, so it ignores the line, and a person is asked once per finding.
+ * Finds the lines of a settlement report that repeat an outcome which an operator or a retry has
+ * replaced (protocol section 7). Such a line is either old, or the outcome has returned. The ledger
+ * cannot tell which, so it ignores the line, and a person is asked once per finding.
  */
-final class OverruledLines {
+final class DifferingLines {
 
-  private OverruledLines() {}
+  private DifferingLines() {}
 
   /** Adds the conflicts of such lines, and returns the kinds that the report's result shows. */
   static Set<WorkConflict.Kind> check(Transition to, List<Fact> lines) {
@@ -27,11 +27,12 @@ final class OverruledLines {
       }
     }
     for (Fact line : lines) {
-      // A report with both outcomes of an operation tells what the operator already knew.
+      // A report with both outcomes of an operation tells what is already known.
       boolean hasBoth =
           lines.stream()
-              .anyMatch(each -> isSameOperation(each, line) && each.kind() != line.kind());
-      if (!hasBoth && isOverruled(to.ledger, line)) {
+              .anyMatch(
+                  each -> isSameOperation(each, line) && each.isSuccess() != line.isSuccess());
+      if (!hasBoth && differs(to.ledger, line)) {
         kinds.add(REJECTED_EFFECT);
         raiseOnce(to, line);
       }
@@ -39,10 +40,15 @@ final class OverruledLines {
     return kinds;
   }
 
-  private static boolean isOverruled(Ledger ledger, Fact line) {
-    return line.isSuccess()
-        ? ledger.successes.stream().noneMatch(each -> isSameOperation(each.report(), line))
-        : isUpheld(ledger, Objects.requireNonNull(line.reference()));
+  private static boolean differs(Ledger ledger, Fact line) {
+    List<Ledger.Success> successes =
+        Fact.only(ledger.successes, each -> isSameOperation(each.report(), line));
+    if (line.isSuccess()) {
+      return successes.isEmpty()
+          && ledger.reversals.stream().noneMatch(each -> isSameOperation(each, line));
+    }
+    return successes.stream().anyMatch(each -> each.standing() == Ledger.Standing.CONFIRMED)
+        || isUpheld(ledger, Objects.requireNonNull(line.reference()));
   }
 
   /** Whether an operator has confirmed the job's operation, and knew of every rejection. */

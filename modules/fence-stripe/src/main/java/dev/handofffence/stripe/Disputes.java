@@ -1,0 +1,64 @@
+package dev.handofffence.stripe;
+
+import com.stripe.StripeClient;
+import com.stripe.exception.StripeException;
+import com.stripe.model.Charge;
+import com.stripe.net.RequestOptions;
+import com.stripe.param.DisputeListParams;
+import dev.handofffence.Evidence;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** What the disputes of a bank debit mean for its job. The PaymentIntent stays succeeded. */
+final class Disputes {
+
+  /** The statuses in which the money has been taken back, unlike an inquiry or a won dispute. */
+  static final Set<String> WITHDRAWN = Set.of("needs_response", "under_review", "lost");
+
+  /**
+   * The debits whose disputes have no appeal, according to
+   * https://support.stripe.com/questions/sepa-direct-debit-payment-disputes and
+   * https://support.stripe.com/questions/respond-to-or-contest-an-ach-direct-debit-dispute-as-a-merchant.
+   */
+  private static final Set<String> WITHOUT_APPEAL = Set.of("sepa_debit", "us_bank_account");
+
+  private Disputes() {}
+
+  /** Returns the evidence of a dispute whose status is one of {@link #WITHDRAWN}. */
+  static Evidence<String> evidence(String debitType, String status, @Nullable String reason) {
+    String code = Objects.requireNonNullElse(reason, "returned");
+    return status.equals("lost") || WITHOUT_APPEAL.contains(debitType)
+        ? Evidence.reversed(code)
+        : Evidence.rejected(code);
+  }
+
+  /** Asks Stripe for the disputes that have taken back a payment, if that is a debit. */
+  static List<Evidence<String>> of(StripeClient stripe, String payment, RequestOptions options)
+      throws StripeException {
+    Optional<String> type =
+        Charges.of(stripe, payment, options)
+            .approved()
+            .filter(charge -> Boolean.TRUE.equals(charge.getDisputed()))
+            .flatMap(Disputes::debitType);
+    if (type.isEmpty()) {
+      return List.of();
+    }
+    var params = DisputeListParams.builder().setPaymentIntent(payment).setLimit(Request.PAGE_SIZE);
+    return stripe.v1().disputes().list(params.build(), options).getData().stream()
+        .filter(dispute -> WITHDRAWN.contains(dispute.getStatus()))
+        .map(
+            dispute ->
+                evidence(type.get(), dispute.getStatus(), dispute.getReason()).reference(payment))
+        .toList();
+  }
+
+  /** Returns the type of a charge's payment method if it is a bank debit. */
+  static Optional<String> debitType(Charge charge) {
+    return Optional.ofNullable(charge.getPaymentMethodDetails())
+        .map(Charge.PaymentMethodDetails::getType)
+        .filter(type -> type.endsWith("_debit") || type.endsWith("_bank_account"));
+  }
+}
