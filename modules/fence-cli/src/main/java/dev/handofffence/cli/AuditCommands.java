@@ -1,6 +1,7 @@
 package dev.handofffence.cli;
 
 import dev.handofffence.operator.AuditEntry;
+import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -40,7 +41,7 @@ final class AuditCommands {
       } else {
         operator().exportHistory(scope, period.from, period.to, this::print);
       }
-      err().printf("Entries exported: %,d%n", count);
+      err().printf(Locale.ROOT, "Entries exported: %,d%n", count);
       return ExitCode.OK;
     }
 

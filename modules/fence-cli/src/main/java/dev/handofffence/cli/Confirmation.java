@@ -4,6 +4,7 @@ import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import java.io.Console;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
@@ -86,6 +87,6 @@ final class Confirmation {
 
   /** Formats a number of jobs, such as "1 job" or "1,200 jobs". */
   static String jobs(long count) {
-    return count == 1 ? "1 job" : "%,d jobs".formatted(count);
+    return count == 1 ? "1 job" : String.format(Locale.ROOT, "%,d jobs", count);
   }
 }

@@ -11,6 +11,7 @@ import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkView;
 import java.io.PrintWriter;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -39,7 +40,9 @@ final class Output {
           .add(result.changed(), isDryRun, isDryRun ? consequences : null, refused)
           .printOne(command.out(), true);
     } else {
-      command.out().printf("%,d %s%n", result.changed(), isDryRun ? "would change" : "changed");
+      command
+          .out()
+          .printf(Locale.ROOT, "%,d %s%n", result.changed(), isDryRun ? "would change" : "changed");
       printCounts(command.out(), result);
       result
           .refused()
@@ -48,8 +51,12 @@ final class Output {
                   command
                       .out()
                       .printf(
+                          Locale.ROOT,
                           "%,d refused: %s %s %s%n",
-                          count, problem.code(), problem.message(), problem.fix()));
+                          count,
+                          problem.code(),
+                          problem.message(),
+                          problem.fix()));
     }
     if (!refused.isEmpty()) {
       return ExitCode.PROBLEMS_FOUND;
@@ -65,11 +72,14 @@ final class Output {
     result
         .preview()
         .counts()
-        .forEach((label, count) -> out.printf("  %,d %s%n", count, Rows.escape(label)));
+        .forEach(
+            (label, count) -> out.printf(Locale.ROOT, "  %,d %s%n", count, Rows.escape(label)));
     result
         .preview()
         .consequences()
-        .forEach((each, count) -> out.printf("Jobs that %s: %,d%n", each.description(), count));
+        .forEach(
+            (each, count) ->
+                out.printf(Locale.ROOT, "Jobs that %s: %,d%n", each.description(), count));
   }
 
   static Rows jobs(List<WorkView> jobs, Map<UUID, String> descriptions) {

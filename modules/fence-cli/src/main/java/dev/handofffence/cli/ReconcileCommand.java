@@ -7,6 +7,7 @@ import dev.handofffence.operator.WorkOperator;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -75,15 +76,16 @@ final class ReconcileCommand extends StoreCommand {
   }
 
   private static String summary(SettlementResult result, boolean isDryRun) {
-    return "Lines: %,d. %s: %,d. Duplicate: %,d. Without a job: %,d. Missing: %,d. Contradicted: %,d."
-        .formatted(
-            result.lines(),
-            isDryRun ? "Would resolve" : "Resolved",
-            result.resolved(),
-            result.duplicates().size(),
-            result.withoutJob().size(),
-            result.missing().size(),
-            result.contradicted().size());
+    return String.format(
+        Locale.ROOT,
+        "Lines: %,d. %s: %,d. Duplicate: %,d. Without a job: %,d. Missing: %,d. Contradicted: %,d.",
+        result.lines(),
+        isDryRun ? "Would resolve" : "Resolved",
+        result.resolved(),
+        result.duplicates().size(),
+        result.withoutJob().size(),
+        result.missing().size(),
+        result.contradicted().size());
   }
 
   private void print(SettlementResult result) {

@@ -5,6 +5,7 @@ import dev.handofffence.store.RetentionResult;
 import dev.handofffence.store.WorkStore;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
@@ -89,7 +90,7 @@ final class RetentionCommand extends StoreCommand {
       removedKeys += result.removedKeys();
       complete = result.isComplete();
       if (!complete) {
-        err().printf("%,d removed so far%n", removedJobs);
+        err().printf(Locale.ROOT, "%,d removed so far%n", removedJobs);
       }
     }
     Rows.of("removedWork", "removedKeys").add(removedJobs, removedKeys).printOne(out(), asJson);

@@ -68,6 +68,7 @@ final class StatsCommand extends StoreCommand {
   private void printSummary(WorkStatistics statistics) {
     out()
         .printf(
+            Locale.ROOT,
             "Attempts in the last %s: %,d succeeded, %,d with errors, %,d ended without effect%n",
             coversDay ? "24 hours" : "hour",
             statistics.total(Bucket::succeeded),
@@ -83,7 +84,12 @@ final class StatsCommand extends StoreCommand {
                             direction.name().toLowerCase(Locale.ROOT),
                             statistics.backlog() - statistics.earlierBacklog().orElseThrow()))
             .orElse("no sample in the last 5 minutes");
-    out().printf("Backlog: %,d queued, retrying or checking, %s%n", statistics.backlog(), trend);
+    out()
+        .printf(
+            Locale.ROOT,
+            "Backlog: %,d queued, retrying or checking, %s%n",
+            statistics.backlog(),
+            trend);
   }
 
   private void printSection(String title, Rows rows) {

@@ -4,6 +4,7 @@ import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
 import java.io.PrintWriter;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -51,7 +52,7 @@ abstract class StoreCommand implements Callable<Integer> {
     if (jobs.size() <= limit && jobs.size() < MAX_ROWS) {
       return jobs;
     }
-    err().printf("Showing only the newest %,d matches. %s%n", limit, advice);
+    err().printf(Locale.ROOT, "Showing only the newest %,d matches. %s%n", limit, advice);
     return jobs.subList(0, limit);
   }
 
