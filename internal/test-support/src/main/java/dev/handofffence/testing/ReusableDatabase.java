@@ -33,6 +33,16 @@ public final class ReusableDatabase {
   private static final Pattern NEEDS_NEW_SESSIONS =
       Pattern.compile("(?i)ALTER (ROLE|DATABASE)|REPLACE FUNCTION pg_catalog");
 
+  /** Autovacuum would gather planner statistics, after which the database must be dropped. */
+  private static final String DISABLE_AUTOVACUUM =
+      """
+      DO $$ DECLARE name regclass; BEGIN
+        FOR name IN SELECT oid FROM pg_class WHERE relkind = 'r' AND oid >= 16384 LOOP
+          EXECUTE format('ALTER TABLE %s SET (autovacuum_enabled = off)', name);
+        END LOOP;
+      END $$
+      """;
+
   /** Returns a script that restores the current rows and sequences. It invalidates no plan. */
   private static final String RESET_SCRIPT =
       """
@@ -116,6 +126,7 @@ public final class ReusableDatabase {
     ReusableDatabase database = fresh(PostgresServer.shared(), template, initializer);
     scripts.forEach(database::execute);
     if (isReuseEnabled()) {
+      database.execute(DISABLE_AUTOVACUUM);
       database.initialState =
           new InitialState(
               template,

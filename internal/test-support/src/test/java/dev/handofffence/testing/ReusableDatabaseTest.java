@@ -66,6 +66,13 @@ class ReusableDatabaseTest {
     assertThat(database.name().equals(name)).isEqualTo(ReusableDatabase.isReuseEnabled());
   }
 
+  @Test
+  void autovacuum_skipsOnlyTheTablesOfAReusedDatabase() {
+    assertThat(database.queryValue("SHOW autovacuum")).isEqualTo("on");
+    assertThat(database.queryValue("SELECT reloptions FROM pg_class WHERE relname = 'note'"))
+        .isEqualTo(ReusableDatabase.isReuseEnabled() ? "{autovacuum_enabled=off}" : "null");
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {
