@@ -29,8 +29,8 @@ BEGIN
 END
 $$;
 
-ALTER TABLE payout_authority ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+ALTER TABLE payout_authority ENABLE ROW LEVEL SECURITY;
 CREATE POLICY current_scope ON payout_authority USING (is_current_scope(scope_id));
 
-ALTER TABLE payout_ledger ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
+ALTER TABLE payout_ledger ENABLE ROW LEVEL SECURITY;
 CREATE POLICY current_scope ON payout_ledger USING (is_current_scope(scope_id));

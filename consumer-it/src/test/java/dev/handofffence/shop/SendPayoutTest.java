@@ -43,7 +43,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests executors that call {@code fence.execute} in their own transaction. The executors connect
@@ -199,11 +198,28 @@ class SendPayoutTest {
     assertPaidOnce();
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {RUNTIME, OWNER})
-  void revocationWithoutAScope_fails(String role) {
+  @Test
+  void owner_dumpsAndMigratesWithoutAScope() {
+    var owner = DSL.using(database.as(OWNER), SQLDialect.POSTGRES);
+
+    owner.execute("ALTER TABLE payout_authority ADD currency text");
+    assertThat(owner.execute("UPDATE payout_authority SET currency = 'EUR'")).isEqualTo(2);
+    owner.execute("CREATE TABLE seller (id integer PRIMARY KEY)");
+    owner.execute("INSERT INTO seller VALUES (?)", SELLER);
+    owner.execute("ALTER TABLE payout_authority ADD FOREIGN KEY (seller_id) REFERENCES seller");
+    owner.transaction(
+        tx -> {
+          tx.dsl().execute("SET LOCAL row_security = off"); // as pg_dump does
+          assertThat(tx.dsl().fetchCount(PAYOUT_AUTHORITY)).isEqualTo(2);
+          assertThat(tx.dsl().fetchCount(PAYOUT_LEDGER)).isZero();
+        });
+  }
+
+  @Test
+  void revocationWithoutAScope_fails() {
     var revocation =
-        DSL.using(database.as(role), SQLDialect.POSTGRES)
+        database
+            .runtime()
             .update(PAYOUT_AUTHORITY)
             .set(PAYOUT_AUTHORITY.AUTHORIZED, false)
             .where(PAYOUT_AUTHORITY.SCOPE_ID.eq(SCOPE), PAYOUT_AUTHORITY.SELLER_ID.eq(SELLER));
