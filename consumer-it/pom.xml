@@ -101,7 +101,7 @@
         <executions>
           <execution>
             <id>types-from-migrations</id>
-            <!-- One phase later than usual: at generate-sources Maven cannot resolve modules of the same build. -->
+            <!-- One phase later than usual: at generate-sources fence-core is not compiled yet, so Maven cannot resolve it. -->
             <phase>process-sources</phase>
             <goals>
               <goal>generate</goal>
@@ -150,10 +150,20 @@
     <!-- The quickstart does not use this module. -->
     <profile>
       <id>quickstart</id>
-      <properties>
-        <jooq.codegen.skip>true</jooq.codegen.skip>
-        <maven.main.skip>true</maven.main.skip>
-      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jooq</groupId>
+            <artifactId>jooq-codegen-maven</artifactId>
+            <executions>
+              <execution>
+                <id>types-from-migrations</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
 
     <!-- mvn -b singlethreaded -Pgetting-started install: installs the library, then runs the tutorials in an empty directory. -->

@@ -21,6 +21,7 @@
     <jackson3.oldest.version>3.0.2</jackson3.oldest.version>
     <!-- Flyway has no stable module name, so it stays on the class path. DefaultWorkStore adds the same access at run time. -->
     <read.flyway>--add-reads=dev.handofffence=ALL-UNNAMED</read.flyway>
+    <quickstart.phase>compile</quickstart.phase>
   </properties>
 
   <dependencies>

@@ -14,6 +14,10 @@
   <name>Handoff Fence: quickstart and fault matrix</name>
   <description>Runs the same payments under the same faults on db-scheduler and on Handoff Fence; not published.</description>
 
+  <properties>
+    <quickstart.phase>compile</quickstart.phase>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>dev.handofffence</groupId>
@@ -59,11 +63,6 @@
       <scope>provided</scope>
     </dependency>
     <dependency>
-      <groupId>dev.handofffence</groupId>
-      <artifactId>fence-test</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
@@ -76,6 +75,20 @@
   </dependencies>
 
   <profiles>
+    <!-- Active except in the quickstart, which would otherwise have to build the test kit. -->
+    <profile>
+      <id>test-kit</id>
+      <activation>
+        <activeByDefault>true</activeByDefault>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>dev.handofffence</groupId>
+          <artifactId>fence-test</artifactId>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
     <profile>
       <id>quickstart</id>
       <properties>
@@ -89,7 +102,7 @@
             <executions>
               <execution>
                 <id>run-quickstart</id>
-                <phase>package</phase>
+                <phase>process-classes</phase>
                 <goals>
                   <goal>exec</goal>
                 </goals>
@@ -97,7 +110,6 @@
                   <executable>${java.home}/bin/java</executable>
                   <arguments>
                     <argument>-XX:TieredStopAtLevel=1</argument>
-                    <argument>-Dorg.slf4j.simpleLogger.log.io.zonky.test=off</argument>
                     <argument>-Dfence.test.server=${fence.test.server}</argument>
                     <argument>-Dfence.test.image=${fence.test.image}</argument>
                     <argument>-Dorg.jooq.no-logo=true</argument>

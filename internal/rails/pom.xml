@@ -85,14 +85,6 @@
   </build>
 
   <profiles>
-    <!-- The quickstart does not use this module. -->
-    <profile>
-      <id>quickstart</id>
-      <properties>
-        <maven.main.skip>true</maven.main.skip>
-        <maven.resources.skip>true</maven.resources.skip>
-      </properties>
-    </profile>
     <!-- Extends the parent profile with the same id. -->
     <profile>
       <id>rail</id>

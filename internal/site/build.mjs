@@ -46,7 +46,7 @@ function buildPages() {
   run(site, 'npx', 'vitepress', 'build', 'pages')
 }
 
-/** Documents the public packages of all published modules, except for the generated jOOQ types. */
+/** Documents the public packages of all published modules, except for the generated jOOQ types and the PostgreSQL launcher. */
 function buildJavadoc() {
   const modules = [...read(repository, 'pom.xml').matchAll(/<module>(.*)<\/module>/g)]
     .map((match) => match[1])
@@ -61,7 +61,7 @@ function buildJavadoc() {
   ])
   const sources = modules.flatMap((module) =>
     fs.readdirSync(path.join(repository, module, 'src/main/java/dev'), { recursive: true })
-      .filter((file) => file.endsWith('.java') && !/\b(internal|generated)\b/.test(file))
+      .filter((file) => file.endsWith('.java') && !/\b(internal|generated|postgres)\b/.test(file))
       .map((file) => path.join(repository, module, 'src/main/java/dev', file)))
   const options = [
     '-quiet', '-notimestamp', '-Xdoclint:none', '-encoding', 'UTF-8',

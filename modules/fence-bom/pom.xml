@@ -50,6 +50,11 @@
       </dependency>
       <dependency>
         <groupId>dev.handofffence</groupId>
+        <artifactId>fence-postgres</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.handofffence</groupId>
         <artifactId>fence-okhttp</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -19,6 +19,7 @@
     <flatten.mode>ossrh</flatten.mode>
     <axe-core.version>4.11.3</axe-core.version>
     <playwright.version>1.64.0</playwright.version>
+    <quickstart.phase>compile</quickstart.phase>
   </properties>
 
   <dependencies>

@@ -13,7 +13,7 @@
       <inputSchema>durable</inputSchema>
       <forcedTypes>
         <forcedType>
-          <name>INSTANT</name>
+          <name>instant</name><!-- in a Turkish locale, jOOQ does not find INSTANT -->
           <includeTypes>(?i:timestamp with time zone|timestamptz)</includeTypes>
         </forcedType>
         <forcedType>

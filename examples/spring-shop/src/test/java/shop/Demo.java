@@ -4,9 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
+import dev.handofffence.postgres.LocalPostgres;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.Map;
 
 /** Runs a database, the fake providers and two shop instances until Enter is pressed. */
 final class Demo {
@@ -16,7 +17,7 @@ final class Demo {
   public static void main(String[] arguments) throws Exception {
     HttpServer controls = HttpServer.create(new InetSocketAddress("localhost", 8090), 0);
     controls.start();
-    try (EmbeddedPostgres postgres = EmbeddedPostgres.builder().start();
+    try (LocalPostgres postgres = LocalPostgres.launch(Map.of());
         Providers providers = Providers.start()) {
       controls.createContext("/", exchange -> control(providers, exchange));
       String database = ShopProcess.createDatabase(postgres);

@@ -3,9 +3,10 @@ package shop;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
+import dev.handofffence.postgres.LocalPostgres;
 import java.sql.Connection;
 import java.time.Duration;
+import java.util.Map;
 import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
@@ -29,15 +30,15 @@ class ExecutableJarIT {
 
   @Test
   void everyHandoffBlocked_pagesAreStillServed() throws Exception {
-    try (EmbeddedPostgres postgres = EmbeddedPostgres.builder().start();
+    try (LocalPostgres postgres = LocalPostgres.launch(Map.of());
         Providers providers = Providers.start();
         ShopProcess shop =
             ShopProcess.start(
                 ShopProcess.freePort(), ShopProcess.createDatabase(postgres), providers, OPTIONS);
-        Connection blocker = postgres.getDatabase("shop", "shop").getConnection()) {
+        Connection blocker = postgres.dataSource("shop", "shop").getConnection()) {
       shop.awaitStart();
       ShopClient client = shop.client();
-      DSLContext db = DSL.using(postgres.getDatabase("shop", "shop"), SQLDialect.POSTGRES);
+      DSLContext db = DSL.using(postgres.dataSource("shop", "shop"), SQLDialect.POSTGRES);
       blocker.setAutoCommit(false);
       // This uncommitted update locks the customer's row, which blocks every handoff.
       DSL.using(blocker).execute("update customer set may_charge = true where id = 1");

@@ -7,14 +7,15 @@ import dev.handofffence.console.ConsoleServer;
 import dev.handofffence.console.ConsoleUser;
 import dev.handofffence.console.ConsoleUser.Permission;
 import dev.handofffence.console.FenceConsole;
+import dev.handofffence.postgres.LocalPostgres;
 import dev.handofffence.worker.Worker;
-import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import javax.sql.DataSource;
@@ -30,10 +31,9 @@ final class IncidentDemo {
   public static void main(String[] arguments) throws IOException {
     // The console shows the simulated failures; their stack traces would flood the terminal.
     ((Logger) LoggerFactory.getLogger("dev.handofffence")).setLevel(Level.OFF);
-    try (EmbeddedPostgres postgres =
-            EmbeddedPostgres.builder().setServerConfig("synchronous_commit", "on").start();
+    try (LocalPostgres postgres = LocalPostgres.launch(Map.of("synchronous_commit", "on"));
         HikariDataSource pool = new HikariDataSource()) {
-      pool.setDataSource(postgres.getPostgresDatabase());
+      pool.setDataSource(postgres.dataSource("postgres", "postgres"));
       System.out.println("Replaying an hour of orders...");
       Incident incident = Incident.replay(pool, 60);
       Worker worker = incident.worker().start();
@@ -41,7 +41,7 @@ final class IncidentDemo {
           ConsoleServer console = serve(pool)) {
         System.out.printf("Console: http://localhost:%d/%n", console.address().getPort());
         System.out.printf(
-            "CLI: fence stats --url '%s'%n", postgres.getJdbcUrl("postgres", "postgres"));
+            "CLI: fence stats --url '%s'%n", postgres.jdbcUrl("postgres", "postgres"));
         BufferedReader input =
             new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         System.out.println("Press Enter to end the outage.");

@@ -6,8 +6,9 @@ import dev.handofffence.operator.ErrorGroup;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkStatistics;
 import dev.handofffence.operator.WorkStatus;
-import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
+import dev.handofffence.postgres.LocalPostgres;
 import java.io.IOException;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -17,11 +18,12 @@ class IncidentTest {
 
   @Test
   void replay_leavesAnOutageWithAGrowingBacklog() throws IOException {
-    try (EmbeddedPostgres postgres = EmbeddedPostgres.start()) {
-      Incident.replay(postgres.getPostgresDatabase(), 2);
+    try (LocalPostgres postgres = LocalPostgres.launch(Map.of())) {
+      Incident.replay(postgres.dataSource("postgres", "postgres"), 2);
 
       WorkStatistics day =
-          WorkOperator.of(postgres.getPostgresDatabase()).statistics(WorkStatistics.Period.DAY);
+          WorkOperator.of(postgres.dataSource("postgres", "postgres"))
+              .statistics(WorkStatistics.Period.DAY);
       assertThat(day.errors()).extracting(ErrorGroup::code).contains("http_503", "http_401");
       assertThat(day.trend()).contains(WorkStatistics.Trend.GROWING);
       assertThat(day.count(WorkStatus.NEEDS_ATTENTION)).isEqualTo(1);

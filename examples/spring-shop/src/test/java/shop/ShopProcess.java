@@ -2,7 +2,7 @@ package shop;
 
 import static org.awaitility.Awaitility.await;
 
-import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
+import dev.handofffence.postgres.LocalPostgres;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -19,15 +19,15 @@ import java.util.concurrent.TimeUnit;
 record ShopProcess(ShopClient client, Process process) implements AutoCloseable {
 
   /** Creates a database whose owner is not a superuser, and returns its JDBC URL. */
-  static String createDatabase(EmbeddedPostgres postgres) throws SQLException {
-    try (Connection connection = postgres.getPostgresDatabase().getConnection();
+  static String createDatabase(LocalPostgres postgres) throws SQLException {
+    try (Connection connection = postgres.dataSource("postgres", "postgres").getConnection();
         Statement statement = connection.createStatement()) {
       statement.execute("create role shop login");
       // The embedded server disables synchronous_commit by default.
       statement.execute("alter role shop set synchronous_commit = on");
       statement.execute("create database shop owner shop");
     }
-    return postgres.getJdbcUrl("shop", "shop");
+    return postgres.jdbcUrl("shop", "shop");
   }
 
   static int freePort() throws IOException {

@@ -21,7 +21,7 @@ class ReachabilityTest {
   }
 
   /**
-   * Checks the fence-generated module. The test is in fence-core because fence-generated cannot
+   * Checks the fence-generated module. The test is in fence-core because fence-generated does not
    * depend on the test-support module.
    */
   @Test

@@ -6,7 +6,7 @@ import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.Consequence;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.WorkerView;
-import dev.handofffence.testing.Ports;
+import dev.handofffence.postgres.Ports;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

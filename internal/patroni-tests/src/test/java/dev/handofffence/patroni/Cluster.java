@@ -3,7 +3,7 @@ package dev.handofffence.patroni;
 import static dev.handofffence.patroni.Programs.await;
 import static java.util.stream.Collectors.joining;
 
-import dev.handofffence.testing.Ports;
+import dev.handofffence.postgres.Ports;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -21,7 +21,7 @@ record OldestRail(Versions versions) implements Rail {
    * irrelevant.
    */
   private static final String TESTS =
-      "*Test,!**/architecture/*,!**/documents/*,!**/model/*,!**/crash/*"
+      "*Test,!**/architecture/*,!**/documents/*,!**/model/*,!**/crash/*,!**/codegen/*"
           + ",!SqlSnapshotTest" // the oldest jOOQ formats SQL differently
           + ",!ApplicationCallbackTest"; // the oldest Flyway does not scan db.callback
 
@@ -68,7 +68,8 @@ record OldestRail(Versions versions) implements Rail {
         "-Dfence.test.excludedGroups=slow,nightly,scale," + UNSUPPORTED_TAG,
         "-Dfence.facts=" + run.serverFactsDirectory(),
         "-pl",
-        "internal/test-support,fence-generated,fence-core");
+        "fence-core",
+        "-am");
   }
 
   /** Edits the POM, because a command-line property would also change Spring Boot's BOM. */

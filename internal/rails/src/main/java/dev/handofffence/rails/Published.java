@@ -12,6 +12,7 @@ final class Published {
   /** Artifact IDs of the modules that produce a jar. */
   static final List<String> LIBRARIES =
       List.of(
+          "fence-postgres",
           "fence-codegen",
           "fence-generated",
           "fence-core",

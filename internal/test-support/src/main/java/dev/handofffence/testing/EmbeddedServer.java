@@ -1,32 +1,24 @@
 package dev.handofffence.testing;
 
-import io.zonky.test.db.postgres.embedded.EmbeddedPostgres;
+import dev.handofffence.postgres.Directories;
+import dev.handofffence.postgres.LocalPostgres;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.sql.SQLException;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import org.postgresql.ds.common.BaseDataSource;
 
 /** A local PostgreSQL server started from binaries on the class path. */
 final class EmbeddedServer implements Server {
 
-  private static final Duration TIMEOUT = Duration.ofMinutes(5);
-
-  private final EmbeddedPostgres process;
+  private final LocalPostgres process;
   private final Path data;
 
-  private EmbeddedServer(EmbeddedPostgres process, Path data) {
+  private EmbeddedServer(LocalPostgres process) {
     this.process = process;
-    this.data = data;
+    this.data = process.dataDirectory();
   }
 
   /**
@@ -36,35 +28,22 @@ final class EmbeddedServer implements Server {
    */
   static EmbeddedServer start(String durability) {
     try {
-      EmbeddedPostgres process =
-          EmbeddedPostgres.builder()
-              .setPort(Ports.reserve())
-              .setLocaleConfig("locale", "C")
-              .setServerConfig("fsync", durability)
-              .setServerConfig("full_page_writes", durability)
-              .setServerConfig("synchronous_commit", durability)
-              .setServerConfig("max_connections", Integer.toString(PostgresServer.MAX_CONNECTIONS))
-              .setServerConfig("timezone", PostgresServer.TIME_ZONE)
-              .setRegisterShutdownHook(false) // PostgresServer stops the server
-              .setPGStartupWait(TIMEOUT)
-              .start();
-      return new EmbeddedServer(process, dataDirectory(process));
-    } catch (IOException | SQLException | RuntimeException e) {
+      return new EmbeddedServer(
+          LocalPostgres.launch(
+              Map.of(
+                  "fsync", durability,
+                  "full_page_writes", durability,
+                  "synchronous_commit", durability,
+                  "max_connections", Integer.toString(PostgresServer.MAX_CONNECTIONS),
+                  "timezone", PostgresServer.TIME_ZONE)));
+    } catch (IllegalStateException e) {
       throw new IllegalStateException(
-          "Cannot start an embedded PostgreSQL (as root it runs under 'unshare -U', which needs"
-              + " user namespaces). Set "
+          "Cannot start an embedded PostgreSQL. "
+              + e.getMessage()
+              + "\nSet "
               + ExternalServer.SETTING
               + " to a JDBC URL with superuser credentials to use an existing server (16 or newer).",
           e);
-    }
-  }
-
-  private static Path dataDirectory(EmbeddedPostgres process) throws SQLException {
-    try (var connection = process.getPostgresDatabase().getConnection();
-        var statement = connection.createStatement();
-        var row = statement.executeQuery("SHOW data_directory")) {
-      row.next();
-      return Path.of(row.getString(1));
     }
   }
 
@@ -109,13 +88,7 @@ final class EmbeddedServer implements Server {
       throw new UncheckedIOException(e);
     }
     restore();
-    run(pgCtl(), "promote");
-  }
-
-  private Path pgCtl() {
-    String postgres =
-        ProcessHandle.of(postmasterPid()).orElseThrow().info().command().orElseThrow();
-    return Path.of(postgres).resolveSibling("pg_ctl");
+    process.run("pg_ctl", "promote");
   }
 
   private Path backup() {
@@ -123,17 +96,15 @@ final class EmbeddedServer implements Server {
   }
 
   private void restart(String mode, Runnable whileStopped) {
-    // Locate pg_ctl first, because its path is derived from the running server process.
-    Path pgCtl = pgCtl();
-    run(pgCtl, "stop", "-m", mode);
+    process.run("pg_ctl", "stop", "--mode=" + mode);
     whileStopped.run();
-    // Unlike "start", "restart" reuses the server's previous command-line options.
-    run(pgCtl, "restart", "-l", data.resolve("restart.log").toString());
+    process.start();
   }
 
+  /** Keeps the owner of the files, who need not be the current user. */
   private static void copy(Path from, Path to) {
-    delete(to);
     try (var files = Files.walk(from)) {
+      Directories.delete(to);
       for (Path file : (Iterable<Path>) files::iterator) {
         Files.copy(file, to.resolve(from.relativize(file)), StandardCopyOption.COPY_ATTRIBUTES);
       }
@@ -142,49 +113,10 @@ final class EmbeddedServer implements Server {
     }
   }
 
-  static void delete(Path directory) {
-    if (Files.exists(directory)) {
-      try (var files = Files.walk(directory)) {
-        for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-          Files.delete(file);
-        }
-      } catch (IOException e) {
-        throw new UncheckedIOException("Cannot delete " + directory, e);
-      }
-    }
-  }
-
-  private void run(Path pgCtl, String... arguments) {
-    List<String> command = new ArrayList<>();
-    if ("root".equals(System.getProperty("user.name"))) {
-      command.addAll(List.of("unshare", "-U")); // PostgreSQL refuses to run with user ID 0
-    }
-    command.add(pgCtl.toString());
-    command.addAll(List.of(arguments));
-    command.addAll(List.of("-D", data.toString(), "-w", "-t", Long.toString(TIMEOUT.toSeconds())));
-    run(new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(Redirect.DISCARD));
-  }
-
-  private void run(ProcessBuilder command) {
-    try {
-      Process running = command.start();
-      if (!running.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS) || running.exitValue() != 0) {
-        running.destroy();
-        throw new IllegalStateException(
-            "Failed: " + command.command() + "; see " + data.resolve("restart.log"));
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException("Cannot run " + command.command(), e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("Interrupted during " + command.command(), e);
-    }
-  }
-
   @Override
   public void configure(BaseDataSource source) {
     source.setServerNames(new String[] {"localhost"});
-    source.setPortNumbers(new int[] {process.getPort()});
+    source.setPortNumbers(new int[] {process.port()});
     source.setUser("postgres");
   }
 
@@ -200,16 +132,11 @@ final class EmbeddedServer implements Server {
 
   @Override
   public void close() {
-    try {
-      process.close();
-      delete(backup());
-    } catch (IOException e) {
-      throw new UncheckedIOException("Cannot stop " + this, e);
-    }
+    process.close();
   }
 
   @Override
   public String toString() {
-    return "embedded PostgreSQL on port " + process.getPort();
+    return "embedded PostgreSQL on port " + process.port();
   }
 }

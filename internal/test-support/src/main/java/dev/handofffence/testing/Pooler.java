@@ -1,5 +1,6 @@
 package dev.handofffence.testing;
 
+import dev.handofffence.postgres.Ports;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.ProcessBuilder.Redirect;

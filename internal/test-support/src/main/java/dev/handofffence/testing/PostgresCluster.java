@@ -1,18 +1,12 @@
 package dev.handofffence.testing;
 
+import dev.handofffence.postgres.LocalPostgres;
 import java.io.File;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
-import org.postgresql.ds.PGSimpleDataSource;
 
 /**
  * A dedicated PostgreSQL instance for replication, failover and backup tests. It listens on
@@ -20,38 +14,19 @@ import org.postgresql.ds.PGSimpleDataSource;
  *
  * <p>This class needs tools such as {@code pg_basebackup}, which the embedded PostgreSQL of other
  * tests lacks. It therefore uses the installation in {@code FENCE_PG_BIN} or on the {@code PATH}.
- * Tests that use this class must have the tag {@code slow}.
+ * If the tests run as root, the user {@code nobody} must be able to read it. Tests that use this
+ * class must have the tag {@code slow}.
  */
 public final class PostgresCluster implements AutoCloseable {
 
-  private static final String HOST = "127.0.0.1";
-  private static final int TIMEOUT_SECONDS = 300;
+  private final LocalPostgres server = LocalPostgres.create(findBinaries());
 
-  private final Path binaries = findBinaries();
-  private final Thread shutdownHook = new Thread(this::destroy, "postgres-cluster-stop");
-  private final Path directory;
-  private final int port = Ports.reserve();
-
-  private PostgresCluster() {
-    try {
-      directory = Files.createTempDirectory("fence-cluster");
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    Runtime.getRuntime().addShutdownHook(shutdownHook);
-  }
+  private PostgresCluster() {}
 
   /** Initializes and starts a primary with the given postgresql.conf settings. */
   public static PostgresCluster startPrimary(Map<String, String> settings) {
     var primary = new PostgresCluster();
-    primary.run(
-        "initdb",
-        "--username=postgres",
-        "--auth=trust",
-        "--locale=C",
-        "--encoding=UTF8",
-        "--no-sync");
-    primary.configure(Map.of("listen_addresses", HOST, "unix_socket_directories", ""));
+    primary.server.initialize();
     primary.configure(settings);
     primary.start();
     return primary;
@@ -77,18 +52,12 @@ public final class PostgresCluster implements AutoCloseable {
 
   /** Appends settings to postgresql.conf. They apply after the next start or reload. */
   public void configure(Map<String, String> settings) {
-    List<String> lines = new ArrayList<>();
-    settings.forEach((name, value) -> lines.add(name + " = '" + value.replace("'", "''") + "'"));
-    try {
-      Files.write(dataDirectory().resolve("postgresql.conf"), lines, StandardOpenOption.APPEND);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    server.configure(settings);
   }
 
   /** Starts a stopped server on its original port and waits until it accepts connections. */
   public void start() {
-    run("pg_ctl", "start", "--log=" + serverLog());
+    server.start();
   }
 
   /** Shuts down cleanly, disconnecting all clients. */
@@ -107,22 +76,20 @@ public final class PostgresCluster implements AutoCloseable {
   }
 
   public int port() {
-    return port;
+    return server.port();
   }
 
   public Path dataDirectory() {
-    return directory.resolve("data");
+    return server.dataDirectory();
   }
 
   public String jdbcUrl(String database, String role) {
-    return "jdbc:postgresql://" + HOST + ':' + port + '/' + database + "?user=" + role;
+    return server.jdbcUrl(database, role);
   }
 
   /** Returns an unpooled data source. The superuser role is {@code postgres}. */
   public DataSource dataSource(String database, String role) {
-    var source = new PGSimpleDataSource();
-    source.setUrl(jdbcUrl(database, role));
-    return source;
+    return server.dataSource(database, role);
   }
 
   /**
@@ -132,73 +99,18 @@ public final class PostgresCluster implements AutoCloseable {
    * @throws IllegalStateException with the output and server log if the tool fails or times out
    */
   public String run(String tool, String... arguments) {
-    try {
-      Path output = Files.createTempFile(directory, tool, ".log");
-      Process process = command(tool, arguments).redirectOutput(output.toFile()).start();
-      try {
-        process.getOutputStream().close();
-        if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
-          String log = Files.exists(serverLog()) ? Files.readString(serverLog()) : "";
-          throw new IllegalStateException(
-              tool
-                  + ' '
-                  + List.of(arguments)
-                  + " failed or timed out:\n"
-                  + Files.readString(output)
-                  + log);
-        }
-      } finally {
-        process.destroy();
-      }
-      return Files.readString(output).strip();
-    } catch (IOException e) {
-      throw new UncheckedIOException("Cannot run " + tool, e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("Interrupted while running " + tool, e);
-    }
+    return server.run(tool, arguments);
   }
 
   /** Stops the server and deletes its files. Standbys must be closed separately. */
   @Override
   public void close() {
-    destroy();
-    Runtime.getRuntime().removeShutdownHook(shutdownHook);
-  }
-
-  private ProcessBuilder command(String tool, String... arguments) {
-    List<String> command = new ArrayList<>();
-    if ("root".equals(System.getProperty("user.name"))) {
-      command.addAll(List.of("unshare", "-U")); // PostgreSQL refuses to run with user ID 0
-    }
-    command.add(binaries.resolve(tool).toString());
-    command.addAll(List.of(arguments));
-    var builder =
-        new ProcessBuilder(command).directory(directory.toFile()).redirectErrorStream(true);
-    Map<String, String> environment = builder.environment();
-    environment.keySet().removeIf(name -> name.startsWith("PG"));
-    environment.put("PGDATA", dataDirectory().toString());
-    environment.put("PGHOST", HOST);
-    environment.put("PGPORT", Integer.toString(port));
-    environment.put("PGUSER", "postgres");
-    environment.put("PGCTLTIMEOUT", Integer.toString(TIMEOUT_SECONDS));
-    return builder;
+    server.close();
   }
 
   /** Returns what the server has logged so far. */
-  public String log() throws IOException {
-    return Files.readString(serverLog());
-  }
-
-  private Path serverLog() {
-    return directory.resolve("server.log");
-  }
-
-  private void destroy() {
-    if (Files.exists(dataDirectory().resolve("postmaster.pid"))) {
-      crash();
-    }
-    EmbeddedServer.delete(directory);
+  public String log() {
+    return server.log();
   }
 
   private static Path findBinaries() {

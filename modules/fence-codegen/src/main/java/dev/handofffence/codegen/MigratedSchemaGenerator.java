@@ -22,6 +22,7 @@ import org.jooq.meta.Database;
 import org.jooq.meta.jaxb.Configuration;
 import org.jooq.meta.jaxb.ForcedType;
 import org.jooq.meta.jaxb.Generator;
+import org.jooq.meta.jaxb.Property;
 import org.jooq.meta.jaxb.Target;
 
 /**
@@ -70,11 +71,19 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
   /** A regular expression for the objects in the library's schema that applications may use. */
   private static final String PUBLIC_OBJECTS = "work_status|read_scope";
 
+  /** The database property of the nested run that generates the library's types. */
+  private static final String ALREADY_MIGRATED = "fence.alreadyMigrated";
+
   /** Creates the generator. jOOQ calls this constructor. */
   public MigratedSchemaGenerator() {}
 
   @Override
   public void generate(Database database) {
+    PortableNames.applyTo(this);
+    if (database.getProperties().containsKey(ALREADY_MIGRATED)) {
+      super.generate(database);
+      return;
+    }
     Path module = Path.of(database.getBasedir()).toAbsolutePath().normalize();
     Path inputsFile =
         Path.of(getTargetDirectory(), getTargetPackage().split("\\.")).resolve(".generated-from");
@@ -187,8 +196,11 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
           new Configuration()
               .withGenerator(
                   new Generator()
+                      .withName(MigratedSchemaGenerator.class.getName())
                       .withDatabase(
                           new org.jooq.meta.jaxb.Database()
+                              .withProperties(
+                                  new Property().withKey(ALREADY_MIGRATED).withValue("true"))
                               .withInputSchema(LIBRARY_SCHEMA)
                               .withIncludes(PUBLIC_OBJECTS)
                               .withForcedTypes(
@@ -197,7 +209,7 @@ public final class MigratedSchemaGenerator extends JavaGenerator {
                                       .withEnumConverter(true)
                                       .withIncludeExpression(".*\\.state"),
                                   new ForcedType()
-                                      .withName("INSTANT")
+                                      .withName("instant") // in Turkish, INSTANT is not found
                                       .withIncludeTypes("timestamptz")))
                       .withTarget(
                           new Target()

@@ -41,6 +41,15 @@ class MigratedSchemaGeneratorTest {
   private Path migrations;
   private Path generated;
 
+  /** Generates the types of a module. jOOQ needs a new JVM for another default locale. */
+  static final class Build {
+    public static void main(String[] args) throws Exception {
+      var test = new MigratedSchemaGeneratorTest();
+      test.module = Path.of(args[0]);
+      test.generate();
+    }
+  }
+
   @BeforeEach
   void writeModule() throws IOException {
     migrations = Files.createDirectories(module.resolve("src/main/resources/db/migration"));
@@ -56,9 +65,26 @@ class MigratedSchemaGeneratorTest {
   }
 
   @Test
-  void types_coverTheApplicationSchemaAndThePublicSqlApi() throws Exception {
-    generate();
+  void types_coverTheApplicationSchemaAndThePublicSqlApiInAnyLocale() throws Exception {
+    Process build =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-Duser.language=tr", // the capital of i is not I
+                "-cp",
+                System.getProperty("java.class.path"),
+                Build.class.getName(),
+                module.toString())
+            .redirectErrorStream(true)
+            .start();
+    String output = new String(build.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
 
+    assertThat(build.waitFor()).as("%s", output).isZero();
+    assertThat(generated.resolve("tables/Paid.java")).content().contains(" PAID ", "UUID> ID ");
+    assertThat(generated.resolve("tables/records/PaidRecord.java")).content().contains("getId()");
+    assertThat(generated.resolve("durable/tables/WorkStatus.java"))
+        .content()
+        .contains(" WORK_ID ", "Instant>");
     assertThat(generatedFileNames("tables")).containsExactly("Orders.java", "Paid.java", "records");
     assertThat(generatedFileNames("durable/tables")).containsExactly("WorkStatus.java", "records");
     assertThat(generatedFileNames("durable/routines")).containsExactly("ReadScope.java");

@@ -1,5 +1,6 @@
 package dev.handofffence.test;
 
+import dev.handofffence.postgres.PackagedBinaries;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Function;
@@ -31,7 +32,7 @@ interface Server {
       case "embedded" -> embedded();
       case "testcontainers" -> container(parameters);
       case "auto" ->
-          !isPresent("io.zonky.test.db.postgres.embedded.EmbeddedPostgres")
+          !PackagedBinaries.areAvailable()
                   && isPresent("org.testcontainers.postgresql.PostgreSQLContainer")
               ? container(parameters)
               : embedded();
@@ -42,11 +43,10 @@ interface Server {
   }
 
   private static Server embedded() {
-    try {
-      return EmbeddedServer.start();
-    } catch (NoClassDefFoundError e) {
-      throw new IllegalStateException(MissingServer.EMBEDDED, e);
+    if (!PackagedBinaries.areAvailable()) {
+      throw new IllegalStateException(MissingServer.EMBEDDED);
     }
+    return EmbeddedServer.start();
   }
 
   private static Server container(Function<String, Optional<String>> parameters) {

@@ -2,6 +2,7 @@ package dev.handofffence.test;
 
 import static org.jooq.impl.DSL.name;
 
+import dev.handofffence.postgres.MissingObject;
 import java.util.List;
 import javax.sql.DataSource;
 import org.jooq.DSLContext;
@@ -32,6 +33,22 @@ final class ServerSql {
         }
       }
     }
+  }
+
+  /**
+   * Creates a role or database that the owner's migrations name. They can then also switch to the
+   * role, and give it their tables.
+   *
+   * @param template connects as a superuser to the template of the databases to migrate
+   */
+  static void createStandIn(DataSource template, MissingObject missing, String owner) {
+    dsl(template)
+        .execute(
+            missing.isRole()
+                ? "create role {0} role {1}; grant create on schema public to {0}"
+                : "create database {0} template template0 owner {1}",
+            DSL.unquotedName(missing.identifier()),
+            name(owner));
   }
 
   static void createDatabase(DataSource superuser, String database, String template, String owner) {

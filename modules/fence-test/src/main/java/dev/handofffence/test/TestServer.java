@@ -1,16 +1,20 @@
 package dev.handofffence.test;
 
 import com.zaxxer.hikari.HikariDataSource;
+import dev.handofffence.postgres.MissingObject;
 import dev.handofffence.store.DatabaseRoles;
 import dev.handofffence.store.WorkStore;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.flywaydb.core.Flyway;
+import org.flywaydb.core.api.FlywayException;
 import org.flywaydb.core.api.configuration.FluentConfiguration;
 import org.flywaydb.database.postgresql.PostgreSQLConfigurationExtension;
 import org.jspecify.annotations.Nullable;
@@ -35,10 +39,13 @@ final class TestServer {
   private final String prefix = "fence_test_" + UUID.randomUUID().toString().substring(0, 8) + '_';
   private final Map<Template, String> templates = new HashMap<>();
   private final Map<String, Runnable> dropActions = new ConcurrentHashMap<>();
+  private final Set<MissingObject> standIns = new HashSet<>();
   private int databaseCount;
 
-  private TestServer(Server server) {
+  TestServer(Server server) {
     this.server = server;
+    ServerSql.createRoles(
+        superuser("postgres"), List.of(APPLICATION, OWNER, DISPATCHER, OPERATOR), PASSWORD);
   }
 
   /**
@@ -56,23 +63,13 @@ final class TestServer {
     if (shared == null) {
       TestServer started = new TestServer(Server.choose(parameters));
       Runtime.getRuntime().addShutdownHook(new Thread(started::stop, "fence-test-stop"));
-      ServerSql.createRoles(
-          started.superuser("postgres"),
-          List.of(APPLICATION, OWNER, DISPATCHER, OPERATOR),
-          PASSWORD);
       shared = started;
     }
     return shared;
   }
 
   synchronized TestDatabase create(Template template) {
-    String source = templates.get(template);
-    if (source == null) {
-      source = create("template1");
-      migrate(source, template);
-      templates.put(template, source);
-    }
-    String name = create(source);
+    String name = create(templates.computeIfAbsent(template, this::createTemplate));
     HikariDataSource application = pool(name, APPLICATION);
     if (!template.restrictedRoles) {
       return new TestDatabase(
@@ -89,6 +86,30 @@ final class TestServer {
     ServerSql.createDatabase(superuser("postgres"), name, template, APPLICATION);
     dropActions.put(name, () -> ServerSql.dropDatabase(superuser("postgres"), name));
     return name;
+  }
+
+  /**
+   * If a migration names a missing role or database, this creates it and starts again with a new
+   * database, because a migration without a transaction may be half applied.
+   */
+  private String createTemplate(Template template) {
+    while (true) {
+      String database = create("template1");
+      try {
+        migrate(database, template);
+        return database;
+      } catch (FlywayException e) {
+        MissingObject missing = MissingObject.causing(e).orElseThrow(() -> e);
+        if (!server.isTemporary()) { // the stand-in would outlive the tests and take the real name
+          throw new IllegalStateException(e.getMessage() + "\nCreate it on " + server + ".", e);
+        }
+        if (standIns.size() == MissingObject.LIMIT || !standIns.add(missing)) {
+          throw e;
+        }
+        drop(database, List.of());
+        ServerSql.createStandIn(superuser("template1"), missing, APPLICATION);
+      }
+    }
   }
 
   private void migrate(String database, Template template) {

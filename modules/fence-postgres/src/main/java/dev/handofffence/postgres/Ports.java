@@ -1,4 +1,4 @@
-package dev.handofffence.testing;
+package dev.handofffence.postgres;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,0 +1,75 @@
+package dev.handofffence.postgres;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * The operating system user that runs PostgreSQL. That is the current user, unless it is root,
+ * which PostgreSQL refuses. Root switches to {@code nobody}.
+ *
+ * @param prefix the start of a command line that switches to the user; empty for the current user
+ */
+record Account(List<String> prefix) {
+
+  private static final String NOBODY = "nobody";
+
+  /** The ways to switch users. None needs a user namespace, which most containers refuse. */
+  static final List<List<String>> SWITCHES =
+      List.of(
+          List.of("setpriv", "--reuid=" + NOBODY, "--regid=65534", "--clear-groups"),
+          List.of("chroot", "--userspec=" + NOBODY + ":65534", "--skip-chdir", "/"),
+          List.of("su", "-s", "/bin/sh", "-c", "exec \"$0\" \"$@\"", "--", NOBODY));
+
+  static Account choose() throws IOException {
+    return isRoot() ? unprivileged(SWITCHES) : new Account(List.of());
+  }
+
+  /** The property {@code user.name} would not do, because user ID 0 can have any name. */
+  static boolean isRoot() throws IOException {
+    return Directories.IS_POSIX && Commands.run(new ProcessBuilder("id", "-u")).equals("0");
+  }
+
+  /** Returns the account that uses the first switch that works on this machine. */
+  static Account unprivileged(List<List<String>> switches) throws IOException {
+    StringBuilder failures = new StringBuilder();
+    for (List<String> prefix : switches) {
+      Account account = new Account(prefix);
+      try {
+        Commands.run(account.command(List.of("true")));
+        return account;
+      } catch (IOException e) {
+        failures.append(e.getMessage()).append('\n');
+      }
+    }
+    throw new IOException(
+        "PostgreSQL does not run as root, and this process cannot switch to the user nobody:\n"
+            + failures
+            + "Run as another user, or give the container its default capabilities.");
+  }
+
+  ProcessBuilder command(List<String> words) {
+    return new ProcessBuilder(Stream.concat(prefix.stream(), words.stream()).toList());
+  }
+
+  /** Returns {@code java.io.tmpdir}, or {@code /tmp} if only root can enter that directory. */
+  Path temporaryDirectory() {
+    Path configured = Path.of(System.getProperty("java.io.tmpdir")).toAbsolutePath();
+    return prefix.isEmpty()
+            || Commands.succeeds(command(List.of("test", "-x", configured.toString())))
+        ? configured
+        : Path.of("/tmp");
+  }
+
+  /** Makes this user the owner of a directory that the launcher has just created. */
+  void own(Path directory) throws IOException {
+    if (!prefix.isEmpty()) {
+      var users = directory.getFileSystem().getUserPrincipalLookupService();
+      Files.setAttribute(
+          directory, "posix:owner", users.lookupPrincipalByName(NOBODY), LinkOption.NOFOLLOW_LINKS);
+    }
+  }
+}

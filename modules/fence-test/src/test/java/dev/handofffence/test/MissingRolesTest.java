@@ -1,0 +1,62 @@
+package dev.handofffence.test;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.handofffence.postgres.LocalPostgres;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Applies migrations that name roles and databases which only the real server has. */
+@Tag("slow")
+class MissingRolesTest {
+
+  @AutoClose private static final LocalPostgres POSTGRES = LocalPostgres.launch(Map.of());
+
+  @TempDir Path migrations;
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "GRANT SELECT, INSERT, UPDATE (id) ON payout TO shop_runtime",
+        "CREATE POLICY everything ON payout TO \"Back-Office\" USING (true)",
+        "ALTER TABLE payout OWNER TO shop_owner",
+        "GRANT CONNECT ON DATABASE shop TO shop_reports"
+      })
+  void temporaryServer_getsWhatTheMigrationNames(String statement) throws IOException {
+    TestDatabase database = migrate(new EmbeddedServer(POSTGRES), statement);
+    try {
+      var sql = DSL.using(database.application(), SQLDialect.POSTGRES);
+
+      assertThat(sql.execute("INSERT INTO payout VALUES (1)")).isOne();
+    } finally {
+      database.close();
+    }
+  }
+
+  @Test
+  void existingServer_isRefusedWithTheRemedy() {
+    Server existing = new ExternalServer(POSTGRES.jdbcUrl("postgres", "postgres"));
+
+    assertThatThrownBy(() -> migrate(existing, "GRANT SELECT ON payout TO auditor"))
+        .hasMessageContainingAll("\"auditor\" does not exist", "Create it", "FENCE_TEST_JDBC_URL");
+  }
+
+  private TestDatabase migrate(Server server, String statement) throws IOException {
+    Files.writeString(migrations.resolve("V1__payout.sql"), "CREATE TABLE payout (id integer)");
+    Files.writeString(migrations.resolve("V2__grants.sql"), statement);
+    return new TestServer(server)
+        .create(new TestServer.Template(List.of("filesystem:" + migrations), false));
+  }
+}
