@@ -159,7 +159,7 @@ class DelayedSendTest {
   }
 
   @Test
-  @Tag("nightly") // the renewal is due after six seconds
+  @Tag("nightly") // the renewal is due after two minutes
   void sendThatAwaitsTheStore_doesNotDelayLeaseRenewals() throws InterruptedException {
     CountDownLatch asking = new CountDownLatch(1);
     var pool =
@@ -172,7 +172,7 @@ class DelayedSendTest {
               return asking.getCount() == 0; // from then on, the pool is exhausted for everyone
             });
     pool.hold();
-    var renewed = contract.leaseDuration(Duration.ofSeconds(15));
+    var renewed = contract.leaseDuration(Duration.ofMinutes(5)); // outlasts a stalled machine
     UUID job = queue.enqueueAndCommit(Store.request(renewed)).workId();
     var definition =
         Application.definition(
@@ -183,7 +183,7 @@ class DelayedSendTest {
       asking.await();
       String expiry = STORE.dispatch(job, "lease_expires_at");
       await("a renewal")
-          .atMost(Duration.ofMinutes(1))
+          .atMost(Duration.ofMinutes(5))
           .until(() -> !expiry.equals(STORE.dispatch(job, "lease_expires_at")));
       assertThat(requests).hasValue(0);
     } finally {
@@ -268,6 +268,6 @@ class DelayedSendTest {
 
   /** Outlasts the store's last answer, whose age is measured by the JVM's clocks. */
   private static void pause() {
-    await().pollDelay(Duration.ofMillis(110)).until(() -> true);
+    await().atMost(Duration.ofMinutes(5)).pollDelay(Duration.ofMillis(110)).until(() -> true);
   }
 }

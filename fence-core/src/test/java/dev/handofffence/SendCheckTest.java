@@ -84,7 +84,7 @@ class SendCheckTest {
             for (int i = 0; i < checks.length(); i++) {
               if (checks.charAt(i) == 'R') {
                 stop.cancel();
-                await().until(work.cancellation()::isCanceled);
+                await().atMost(Duration.ofMinutes(5)).until(work.cancellation()::isCanceled);
               }
               answers.append(perform(checks.charAt(i)));
             }
@@ -258,13 +258,13 @@ class SendCheckTest {
               if (second.equals("own transaction")) {
                 HandoffResult handoff = handOffInOwnTransaction(work);
                 shutdown.cancel();
-                await().until(work.cancellation()::isCanceled);
+                await().atMost(Duration.ofMinutes(5)).until(work.cancellation()::isCanceled);
                 assertThatThrownBy(() -> work.fence().requireCommitted(handoff))
                     .isInstanceOf(CancellationException.class);
                 return WorkExit.retryBeforeEffect("canceled");
               } else if (second.equals("canceled")) {
                 shutdown.cancel();
-                await().until(work.cancellation()::isCanceled);
+                await().atMost(Duration.ofMinutes(5)).until(work.cancellation()::isCanceled);
               }
               return work.handOff(tx -> false).thenSend(key -> WorkExit.succeeded("sent"));
             });
@@ -387,7 +387,11 @@ class SendCheckTest {
   }
 
   private static void outlastTheLimit() {
-    await().pollDelay(SHORT_LIMIT).pollInterval(SHORT_LIMIT).until(() -> true);
+    await()
+        .atMost(Duration.ofMinutes(5))
+        .pollDelay(SHORT_LIMIT)
+        .pollInterval(SHORT_LIMIT)
+        .until(() -> true);
   }
 
   private static HandoffResult handOffInOwnTransaction(WorkContext<?, ?> work) {

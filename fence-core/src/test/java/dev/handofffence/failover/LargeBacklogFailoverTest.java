@@ -1,6 +1,7 @@
 package dev.handofffence.failover;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.ProviderSafety;
@@ -82,12 +83,13 @@ class LargeBacklogFailoverTest {
       primary.crash();
       standby.promote();
 
+      long readBefore = rowsRead(standby);
       long promotedAt = System.nanoTime();
       queue.enqueueAndCommit(CONTRACT.request("new", "10 EUR"));
       Duration enqueue = since(promotedAt);
 
       System.out.printf("The first enqueue after the promotion took %d ms%n", enqueue.toMillis());
-      assertThat(enqueue).isLessThan(Duration.ofSeconds(5));
+      assertThat(rowsRead(standby) - readBefore).isBetween(1L, 1_000L);
       assertThat(sql(standby, "SELECT lossless FROM durable.failover")).isEqualTo("f");
       assertThat(sql(standby, BACKLOG_VERSION)).isEqualTo(before);
       assertWorkerStartsJobsDuringTheReview(standby);
@@ -126,6 +128,20 @@ class LargeBacklogFailoverTest {
         "One worker started the new job after %d ms. In %d ms, it reviewed %d jobs and started %d%n",
         newJob.get().toMillis(), sample.get().toMillis(), reviewed, SAMPLE);
     assertThat(reviewed).isBetween((long) SAMPLE, BACKLOG - 1L);
+  }
+
+  /** Counts the rows read from the store. A session reports them at the latest when it ends. */
+  private static long rowsRead(PostgresCluster server) {
+    String sessions =
+        "SELECT count(*) FROM pg_stat_activity WHERE backend_type IN ('client backend', 'parallel worker')";
+    await().atMost(Duration.ofMinutes(5)).until(() -> sql(server, sessions).equals("1"));
+    return Long.parseLong(
+        sql(
+            server,
+            """
+        SELECT (SELECT sum(seq_tup_read) FROM pg_stat_user_tables)
+             + (SELECT sum(idx_tup_read) FROM pg_stat_user_indexes)
+        """));
   }
 
   private static Duration since(long nanoTime) {

@@ -298,7 +298,7 @@ class HttpClientsTest {
 
     keys.forEach(key -> queue.cancel(contract, key));
     // A send that is prompt does not ask the store.
-    await().pollDelay(Duration.ofMillis(110)).until(() -> true);
+    await().atMost(Duration.ofMinutes(5)).pollDelay(Duration.ofMillis(110)).until(() -> true);
     bank.closeConnections();
     running.join();
 

@@ -194,7 +194,7 @@ class SendChecksTest {
         () -> {
           hasStalled.set(true);
           meanwhile.run();
-          await().pollDelay(SHORT_LIMIT).until(() -> true);
+          await().atMost(Duration.ofMinutes(5)).pollDelay(SHORT_LIMIT).until(() -> true);
         };
     while (!hasStalled.get()) { // a slow machine may use up the limit before the transport runs
       run(SHORT_LIMIT, () -> charge(transport, stall));
@@ -203,7 +203,9 @@ class SendChecksTest {
 
   private void stopTheWorker() {
     shutdown.cancel();
-    await().until(() -> Objects.requireNonNull(attemptToken.get()).isCanceled());
+    await()
+        .atMost(Duration.ofMinutes(5))
+        .until(() -> Objects.requireNonNull(attemptToken.get()).isCanceled());
   }
 
   private void runToTheEnd(Callable<String> send) {

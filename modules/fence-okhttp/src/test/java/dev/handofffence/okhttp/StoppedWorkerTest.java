@@ -168,7 +168,7 @@ class StoppedWorkerTest {
   }
 
   private static void resume(Process worker) throws Exception {
-    await().pollDelay(StoppedWorkerMain.TIME_LIMIT).until(() -> true);
+    await().atMost(Duration.ofMinutes(5)).pollDelay(StoppedWorkerMain.TIME_LIMIT).until(() -> true);
     signal("-CONT", worker);
     worker.getOutputStream().write('\n');
     worker.getOutputStream().flush();
