@@ -75,10 +75,11 @@ public final class Leases {
   private static final Logger LOG = LoggerFactory.getLogger(Leases.class);
 
   private static final Script CLAIM =
-      Script.of(PreambleSql.ENTER, ClaimSql.ALLOT, ClaimSql.CLAIM, ClaimSql.CHARGE, ServerSql.READ);
+      Script.of(
+          PreambleSql.ENTER_CLAIM, ClaimSql.ALLOT, ClaimSql.CLAIM, ClaimSql.CHARGE, ServerSql.READ);
   private static final Script CLAIM_WITH_ROUTES =
       Script.of(
-          PreambleSql.ENTER,
+          PreambleSql.ENTER_CLAIM,
           RouteSql.STORE,
           ClaimSql.ALLOT,
           ClaimSql.CLAIM,

@@ -35,6 +35,9 @@ final class PreambleSql {
   /** The preamble of a transaction whose commit must be durable. */
   static final Statement ENTER = enter(StoreSql.durableCommit());
 
+  /** Without NO_SORT, a claim may read and sort all jobs of the scope through the primary key. */
+  static final Statement ENTER_CLAIM = enter(StoreSql.durableCommit(), PlannerSql.NO_SORT);
+
   /**
    * The preamble of a lease renewal or a promotion, which commit asynchronously. If a database
    * crash loses one, the lease only expires earlier, or the promotion is repeated.

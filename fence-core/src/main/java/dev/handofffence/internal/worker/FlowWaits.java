@@ -147,7 +147,8 @@ final class FlowWaits {
    */
   boolean release(Partition partition, Claim claim) {
     boolean hasFailed = !unrecorded.isEmpty() && unrecorded.remove(claim) != null;
-    return (hasFailed || hasProvider(partition.contractKey())) && released.add(partition);
+    boolean isNew = (hasFailed || hasProvider(partition.contractKey())) && released.add(partition);
+    return isNew && (hasFailed || isRestricted(partition.contractKey()));
   }
 
   /** Whether a lease has ended since the last {@link #refresh}. */

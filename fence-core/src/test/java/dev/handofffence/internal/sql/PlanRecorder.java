@@ -36,12 +36,12 @@ final class PlanRecorder implements AutoCloseable {
   private static final Pattern QUERY = Pattern.compile("(?s)Query Text: (.*?)\n[^\n]*  \\(cost=");
 
   /**
-   * Matches a scan in a plan, except scans of system catalogs. Captures the number of loops, buffer
-   * hits and buffer reads, in that order.
+   * Matches a scan in a plan, except scans of system catalogs. Captures the index or table, the
+   * number of loops, buffer hits and buffer reads, in that order.
    */
   private static final Pattern SCAN =
       Pattern.compile(
-          "(?:Seq|Index|Only|Heap|Tid) Scan[^\n]* on (?!pg_)[^\n]* loops=(\\d+)\\)(?:\n(?!.*\\(cost=).*)*?\n *Buffers: shared(?: hit=(\\d+))?(?: read=(\\d+))?");
+          "(?:Seq|Index|Only|Heap|Tid) Scan(?: Backward)? (?:using|on) (?!pg_)(\\S+)[^\n]* loops=(\\d+)\\)(?:\n(?!.*\\(cost=).*)*?\n *Buffers: shared(?: hit=(\\d+))?(?: read=(\\d+))?");
 
   private final Map<String, String> namesByText;
   private final Map<String, Plan> worst = new ConcurrentHashMap<>();
@@ -53,22 +53,20 @@ final class PlanRecorder implements AutoCloseable {
    * @param buffers the number of buffers that the plan's most expensive scan read. If a scan runs
    *     in a loop, {@code BUFFERS_PER_LOOKUP} is subtracted for each iteration after the first, so
    *     that many cheap lookups do not count as one expensive scan.
+   * @param buffersByScan the same figure for each index, or for each table that is read without
+   *     one, over all executions
    */
-  record Plan(long buffers, String text) {
-    static final Plan NONE = new Plan(0, "");
+  record Plan(long buffers, String text, Map<String, Long> buffersByScan) {
+    static final Plan NONE = new Plan(0, "", Map.of());
 
     static Plan of(String text) {
-      return new Plan(
-          SCAN.matcher(text)
-              .results()
-              .mapToLong(
-                  scan ->
-                      number(scan, 2)
-                          + number(scan, 3)
-                          - BUFFERS_PER_LOOKUP * (number(scan, 1) - 1))
-              .max()
-              .orElse(0),
-          text);
+      Map<String, Long> scans = new TreeMap<>();
+      for (MatchResult scan : SCAN.matcher(text).results().toList()) {
+        long buffers =
+            number(scan, 3) + number(scan, 4) - BUFFERS_PER_LOOKUP * (number(scan, 2) - 1);
+        scans.merge(scan.group(1), buffers, Math::max);
+      }
+      return new Plan(scans.values().stream().reduce(0L, Math::max), text, scans);
     }
 
     private static long number(MatchResult match, int group) {
@@ -76,7 +74,10 @@ final class PlanRecorder implements AutoCloseable {
     }
 
     Plan max(Plan other) {
-      return other.buffers > buffers ? other : this;
+      Map<String, Long> scans = new TreeMap<>(buffersByScan);
+      other.buffersByScan.forEach((name, count) -> scans.merge(name, count, Math::max));
+      Plan worse = other.buffers > buffers ? other : this;
+      return new Plan(worse.buffers, worse.text, scans);
     }
   }
 

@@ -50,6 +50,19 @@ class FlowWaitsTest {
   }
 
   @Test
+  void endOfAnAttempt_wakesTheClaimerOnlyIfTheProviderIsRestricted() {
+    Partition partition = new Partition(CHARGE, 1, (short) 4);
+    Claim claim = new Claim("a", 1, UUID.randomUUID(), 1, 1, UUID.randomUUID());
+    waits.recordProvider(CHARGE, FREE, 0);
+    assertThat(waits.release(partition, claim)).isFalse();
+
+    waits.refresh(0);
+    waits.recordProvider(CHARGE, LIMITED, 0);
+
+    assertThat(waits.release(partition, claim)).isTrue();
+  }
+
+  @Test
   void openCircuitOfOneScope_doesNotRestrictTheOthers() {
     waits.recordProvider(CHARGE, LIMITED, 0);
     waits.recordUnrestricted(CHARGE, 2 * SECOND);

@@ -22,24 +22,49 @@ final class History {
       RESET session_replication_role
       """;
 
+  /**
+   * Takes and keeps the statistics of a moment at which five jobs are ready and ten are running.
+   */
+  static final String ANALYZE_BUSY_JOBS =
+      """
+      ALTER TABLE durable.dispatch SET (autovacuum_enabled = off);
+      INSERT INTO durable.dispatch (due_at, scope_key, contract_key, work_id, state, leased_at)
+      SELECT clock_timestamp(), scope_key, contract_key, durable.first_id_at(now() + n * interval '1 ms'),
+        (CASE WHEN n <= 10 THEN 'leased' ELSE 'ready' END)::durable.dispatch_state, CASE WHEN n <= 10 THEN now() END
+      FROM (SELECT * FROM durable.work LIMIT 1) w, generate_series(1, 15) n;
+      ANALYZE durable.dispatch;
+      DELETE FROM durable.dispatch
+      """;
+
+  /** Like {@link #ANALYZE_BUSY_JOBS}, for db-scheduler. */
+  static final String ANALYZE_BUSY_TASKS =
+      """
+      ALTER TABLE scheduled_tasks SET (autovacuum_enabled = off);
+      INSERT INTO scheduled_tasks (task_name, task_instance, execution_time, picked, last_heartbeat, version)
+      SELECT 'charge', 'busy-' || n, clock_timestamp(), n <= 10, CASE WHEN n <= 10 THEN now() END, 1
+      FROM generate_series(1, 15) n;
+      ANALYZE scheduled_tasks;
+      DELETE FROM scheduled_tasks
+      """;
+
   private History() {}
 
   /**
-   * Leaves the dead rows of jobs that ran at five a second until a minute ago. All real jobs must
+   * Leaves the dead rows of jobs that ran at the given rate until a minute ago. All real jobs must
    * have finished.
    *
-   * <p>At that rate, a job is claimed before the next one arrives, so ready and leased row versions
-   * alternate in the table. Two application instances enqueue in turn, and each connection fills a
-   * page of its own, so consecutive jobs are on different pages, except for one pair in eight, as
-   * measured. This order and the width of the rows decide what a scan costs. {@link
-   * Scenario#GENERATOR} compares that cost with real jobs.
+   * <p>A job is claimed before the next one arrives, so ready and leased row versions alternate in
+   * the table. Two application instances enqueue in turn, and each connection fills a page of its
+   * own, so consecutive jobs are on different pages, except for one pair in eight, as measured.
+   * This order and the width of the rows decide what a scan costs. {@link Scenario#GENERATOR}
+   * compares that cost with real jobs.
    */
-  static String deadJobs(int jobs) {
+  static String deadJobs(int jobs, int perSecond) {
     return """
         INSERT INTO durable.dispatch (due_at, scope_key, contract_key, work_id, state, leased_at, lease_expires_at, lease_owner)
         SELECT at, scope_key, contract_key, durable.first_id_at(at), state, leased_at, leased_at + interval '30 s', lease_owner
         FROM (SELECT * FROM durable.work LIMIT 1) w, generate_series(1, 2 * %1$d) n,
-          LATERAL (SELECT now() - interval '1 minute' - (2 * %1$d - n) * interval '100 ms' AS at) t,
+          LATERAL (SELECT now() - interval '1 minute' - (2 * %1$d - n) * interval '500 ms' / %2$d AS at) t,
           LATERAL (
             SELECT 'ready'::durable.dispatch_state, NULL, NULL WHERE mod(n, 2) = 1
             UNION ALL SELECT 'leased', at, w.work_id WHERE mod(n, 2) = 0) v (state, leased_at, lease_owner)
@@ -49,7 +74,20 @@ final class History {
         SELECT due_at, scope_key, contract_key, 3, 1, work_id FROM done WHERE state = 'leased' ORDER BY due_at;
         DELETE FROM durable.completion_event
         """
-        .formatted(jobs);
+        .formatted(jobs, perSecond);
+  }
+
+  /** Like {@link #deadJobs}, for db-scheduler: a waiting and a picked version of each task. */
+  static String deadTasks(int tasks, int perSecond) {
+    return """
+        INSERT INTO scheduled_tasks (task_name, task_instance, task_data, execution_time, picked, last_heartbeat, version)
+        SELECT 'charge', 'old-' || n, repeat('x', 13)::bytea, at, mod(n, 2) = 0, CASE WHEN mod(n, 2) = 0 THEN at END, 1
+        FROM generate_series(1, 2 * %1$d) n,
+          LATERAL (SELECT now() - interval '1 minute' - (%1$d - (n - 1) / 2) * interval '1 s' / %2$d AS at) t
+        ORDER BY (n - 1) / 400, mod((n - 1) / 2 + (n - 1) / 16, 2), n;
+        DELETE FROM scheduled_tasks
+        """
+        .formatted(tasks, perSecond);
   }
 
   /** Adds succeeded jobs with random keys, spread over the last 32 days. */

@@ -8,7 +8,12 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
 import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -19,6 +24,9 @@ final class ScenarioTrials implements AutoCloseable {
 
   private static final int WORKER_POOL_SIZE = 10;
   private static final int WEB_POOL_SIZE = 20;
+
+  /** The payments per second in {@link Scenario#LONG_REPORT}. */
+  private static final int LONG_REPORT_RATE = 50;
 
   private final Scenario scenario;
   private final Contender contender;
@@ -32,6 +40,9 @@ final class ScenarioTrials implements AutoCloseable {
 
   /** The pools and workers of the current trial, newest first. */
   private final Deque<AutoCloseable> opened = new ArrayDeque<>();
+
+  /** The planned time of each order. */
+  private final Map<Integer, Long> placedAt = new ConcurrentHashMap<>();
 
   private int orders;
   private int trials;
@@ -60,7 +71,16 @@ final class ScenarioTrials implements AutoCloseable {
     }
     if (scenario.kind == Scenario.Kind.OLD_SNAPSHOT) {
       holdSnapshot();
-      monitor.execute(History.deadJobs(scaled(360_000)));
+      monitor.execute(History.deadJobs(scaled(360_000), 5));
+    } else if (scenario.kind == Scenario.Kind.LONG_REPORT) {
+      holdSnapshot();
+      int jobs = scaled(3_600 * LONG_REPORT_RATE);
+      boolean isFence = contender.isFence();
+      monitor.execute(
+          isFence
+              ? History.deadJobs(jobs, LONG_REPORT_RATE)
+              : History.deadTasks(jobs, LONG_REPORT_RATE));
+      monitor.execute(isFence ? History.ANALYZE_BUSY_JOBS : History.ANALYZE_BUSY_TASKS);
     } else if (scenario.kind == Scenario.Kind.AGED) {
       monitor.execute(History.finishedJobs(scaled(300_000)));
     }
@@ -83,6 +103,7 @@ final class ScenarioTrials implements AutoCloseable {
         case BACKLOG -> backlog();
         case SLOW_CALLBACK -> slowCallback();
         case OLD_SNAPSHOT -> oldSnapshot();
+        case LONG_REPORT -> longReport();
         case GENERATOR -> checkGenerator();
         case AGED -> aged();
       };
@@ -97,7 +118,11 @@ final class ScenarioTrials implements AutoCloseable {
     placeOrders(checkout, 120, scaled(120)); // prepares the statements of the new connections
     double[] millis = placeOrders(checkout, 120, scaled(600));
     monitor.awaitPayments();
-    return List.of(millis[millis.length / 2], millis[(int) Math.ceil(0.99 * millis.length) - 1]);
+    return List.of(millis[millis.length / 2], p99(millis));
+  }
+
+  private static double p99(double[] sorted) {
+    return sorted[(int) Math.ceil(0.99 * sorted.length) - 1];
   }
 
   private List<Double> backlog() throws Exception {
@@ -156,6 +181,29 @@ final class ScenarioTrials implements AutoCloseable {
     return List.of(monitor.countBuffers() / payments, (monitor.serverCpuMillis() - cpu) / payments);
   }
 
+  private List<Double> longReport() throws Exception {
+    Queue<Double> waits = new ConcurrentLinkedQueue<>();
+    for (int i = 0; i < 3; i++) {
+      Shop shop = shop(Workload.PAYMENT, WORKER_POOL_SIZE);
+      shop.onCharge(
+          order ->
+              waits.add((System.nanoTime() - Objects.requireNonNull(placedAt.get(order))) / 1e6));
+      opened.push(contender.startWorker(shop));
+      Thread.sleep(scaled(10_000 / 3)); // spreads db-scheduler's polls over their interval
+    }
+    Checkout checkout = openCheckout();
+    placeOrders(checkout, LONG_REPORT_RATE, scaled(100)); // the first scans are not measured
+    monitor.awaitPayments();
+    waits.clear();
+    int payments = scaled(20 * LONG_REPORT_RATE);
+    monitor.resetStatements();
+    placeOrders(checkout, LONG_REPORT_RATE, payments);
+    monitor.awaitPayments();
+    double[] millis = waits.stream().mapToDouble(Double::doubleValue).sorted().toArray();
+    Shop.require("charges", payments, millis.length);
+    return List.of(monitor.countBuffers() / payments, millis[millis.length / 2], p99(millis));
+  }
+
   /** Fails unless each scan costs the same after generated jobs as after real ones. */
   private List<Double> checkGenerator() throws Exception {
     int jobs = scaled(500);
@@ -167,7 +215,7 @@ final class ScenarioTrials implements AutoCloseable {
     endTrial();
     double[] real = History.SCANS.stream().mapToDouble(monitor::countBuffersOfScan).toArray();
     monitor.execute(History.REMOVE_DEAD_JOBS);
-    monitor.execute(History.deadJobs(jobs));
+    monitor.execute(History.deadJobs(jobs, 5));
     double[] generated = History.SCANS.stream().mapToDouble(monitor::countBuffersOfScan).toArray();
     for (int i = 0; i < real.length; i++) {
       // The last page of the table and that of the index are partly filled.
@@ -224,6 +272,7 @@ final class ScenarioTrials implements AutoCloseable {
       for (double offset : offsets) {
         long plannedAt = start + (long) offset;
         int order = orders++;
+        placedAt.put(order, plannedAt);
         Checkout checkout = instances.get(order % instances.size());
         Shop.sleepUntil(plannedAt);
         durations.add(

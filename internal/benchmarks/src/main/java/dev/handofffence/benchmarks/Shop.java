@@ -9,6 +9,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntConsumer;
 import javax.sql.DataSource;
 import org.jooq.ConnectionRunnable;
 import org.jooq.DSLContext;
@@ -51,6 +52,7 @@ final class Shop implements AutoCloseable {
   private final Map<Integer, Integer> failures = new ConcurrentHashMap<>();
   private volatile long measurementStartNanos;
   private volatile int readsBeforeUpdate;
+  private volatile IntConsumer onCharge = order -> {};
 
   Shop(Pools pools, Workload workload, int jobs) {
     this.pools = pools;
@@ -150,10 +152,15 @@ final class Shop implements AutoCloseable {
   String charge(int order) {
     sleep(TimeUnit.MILLISECONDS.toNanos(workload.providerMillis()));
     charges.add(order);
+    onCharge.accept(order);
     if (!workload.marksPaid()) {
       stopTimer(order);
     }
     return "charged";
+  }
+
+  void onCharge(IntConsumer listener) {
+    onCharge = listener;
   }
 
   int countCharges() {
