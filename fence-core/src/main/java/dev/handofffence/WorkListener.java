@@ -49,7 +49,8 @@ public interface WorkListener {
 
   /**
    * Called on the executor's thread after a handoff decision. The event's code is {@code prepared},
-   * {@code denied}, {@code canceled}, {@code handoff_failed} or a diagnostic code, such as DUR105.
+   * {@code denied}, {@code canceled}, {@code handoff_lock_timeout}, {@code handoff_failed} or a
+   * diagnostic code, such as DUR105.
    *
    * @param event the event details
    */

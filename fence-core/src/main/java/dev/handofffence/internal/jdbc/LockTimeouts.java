@@ -2,6 +2,7 @@ package dev.handofffence.internal.jdbc;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
+import dev.handofffence.internal.sql.SqlFailure;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jooq.exception.DataAccessException;
@@ -13,6 +14,11 @@ public final class LockTimeouts {
   public static final String LOCK_NOT_AVAILABLE = "55P03";
 
   private LockTimeouts() {}
+
+  /** Whether a lock timeout is the cause of an exception. */
+  public static boolean caused(Throwable failure) {
+    return LOCK_NOT_AVAILABLE.equals(SqlFailure.sqlState(failure));
+  }
 
   /** Runs statements in a new transaction and translates a lock timeout. */
   public static <T> T inTransaction(

@@ -194,7 +194,7 @@ public final class SqlFailure {
   }
 
   /** Returns the first SQLSTATE in the chain of causes. Pools often wrap the driver's exception. */
-  private static @Nullable String sqlState(@Nullable Throwable failure) {
+  public static @Nullable String sqlState(@Nullable Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof SQLException sql && sql.getSQLState() != null) {
         return sql.getSQLState();

@@ -223,7 +223,8 @@ final class Invoker {
       succeeded(attempt, contract, succeeded.result());
       attempt.setReference(succeeded.reference());
     } else if (exit instanceof WorkExit.RetryBeforeEffect<R> retry) {
-      attempt.setOutcome(retryExit(attempt, work.invocation), retry.code());
+      String code = attempt.hasYielded() ? "handoff_blocked" : retry.code();
+      attempt.setOutcome(retryExit(attempt, work.invocation), code);
     } else if (exit instanceof WorkExit.Snooze<R> snooze) {
       attempt.setOutcome(Exit.SNOOZED, snooze.code(), snooze.delay());
     } else if (exit instanceof WorkExit.Throttled<R> throttled) {

@@ -137,13 +137,18 @@ class HandoffTimeoutsTest {
                   blocker.holdEpoch();
                   return work.handOff(tx -> true).thenSend(application::succeed);
                 }
-              }));
+              }),
+          sqlState.equals("55P03") ? "handoff_lock_timeout" : "handoff_failed");
       assertThat(log.text()).contains(sqlState);
     }
   }
 
   private static void assertNothingSent(Attempted attempted) {
-    assertThat(attempted.exit()).isEqualTo(WorkExit.retryBeforeEffect("handoff_failed"));
+    assertNothingSent(attempted, "handoff_failed");
+  }
+
+  private static void assertNothingSent(Attempted attempted, String code) {
+    assertThat(attempted.exit()).isEqualTo(WorkExit.retryBeforeEffect(code));
     assertThat(application.sent).isEmpty();
     assertThat(application.store.state(attempted.work())).isEqualTo("ready");
   }

@@ -155,7 +155,9 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
                   "denied",
                   "executor_exception",
                   "executor_interrupted",
+                  "handoff_blocked",
                   "handoff_failed",
+                  "handoff_lock_timeout",
                   "no_exit",
                   "pending",
                   "timeout"))
