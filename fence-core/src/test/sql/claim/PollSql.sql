@@ -51,6 +51,7 @@ select
   pg_catalog.set_config('enable_memoize', 'off', true),
   pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
   pg_catalog.set_config('jit', 'off', true),
+  pg_catalog.set_config('enable_sort', 'off', true),
   (coalesce(pg_catalog.pg_stat_get_xact_tuples_returned(pg_catalog.to_regclass('durable.dispatch_ready_idx')), 0) + coalesce(pg_catalog.pg_stat_get_xact_tuples_returned(pg_catalog.to_regclass('durable.dispatch_leased_idx')), 0) + coalesce(pg_catalog.pg_stat_get_xact_tuples_returned(pg_catalog.to_regclass('durable.dispatch_expiring_idx')), 0) + coalesce(pg_catalog.pg_stat_get_xact_tuples_returned(pg_catalog.to_regclass('durable.completion_event_due_idx')), 0)) as entries;
 
 -- PollSql.OVERDUE

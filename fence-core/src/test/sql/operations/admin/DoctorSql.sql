@@ -75,6 +75,14 @@ where (
 order by durable.worker.display_name
 fetch next 10 rows only;
 
+-- DoctorSql.REPLICAS_BLOCKING_VACUUM
+select 'Replication slot ' || slot_name from pg_catalog.pg_replication_slots where age(xmin) > 100000
+union all
+select format('Standby %s (session %s)', application_name, pid)
+from pg_catalog.pg_stat_replication where age(backend_xmin) > 100000
+order by 1
+;
+
 -- DoctorSql.RETENTION_OFF
 select durable.store.epoch_no
 from durable.store
@@ -102,9 +110,6 @@ where s.name in ('lock_timeout', 'statement_timeout',
   'idle_in_transaction_session_timeout', 'synchronous_commit',
   'default_transaction_isolation', 'default_transaction_read_only')
 ;
-
--- DoctorSql.SLOTS_BLOCKING_VACUUM
-select slot_name::text from pg_catalog.pg_replication_slots where age(xmin) > 100000 order by 1;
 
 -- DoctorSql.STUCK_WORKERS
 select durable.worker.display_name, durable.worker.overdue_jobs

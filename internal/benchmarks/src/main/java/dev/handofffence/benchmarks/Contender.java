@@ -26,7 +26,8 @@ enum Contender {
   RATE_LIMIT("Handoff Fence, a rate limit"),
   CONCURRENCY_LIMIT("Handoff Fence, a concurrency limit"),
   DB_SCHEDULER("db-scheduler"),
-  DEFAULT_DB_SCHEDULER("db-scheduler");
+  DEFAULT_DB_SCHEDULER("db-scheduler"),
+  UNANALYZED_DB_SCHEDULER("db-scheduler, without ANALYZE");
 
   static final List<Contender> FEATURES =
       List.of(LABELS, ORDERING, SCOPES, PROVIDER, RATE_LIMIT, CONCURRENCY_LIMIT);
@@ -38,7 +39,7 @@ enum Contender {
   }
 
   boolean isFence() {
-    return this != DB_SCHEDULER && this != DEFAULT_DB_SCHEDULER;
+    return this == FENCE || FEATURES.contains(this);
   }
 
   JobQueue open(Shop shop) {
@@ -46,7 +47,7 @@ enum Contender {
   }
 
   AutoCloseable startWorker(Shop shop) {
-    return this == DEFAULT_DB_SCHEDULER
+    return this == DEFAULT_DB_SCHEDULER || this == UNANALYZED_DB_SCHEDULER
         ? new DbSchedulerQueue(shop).startDefaultWorker()
         : open(shop).startWorker();
   }

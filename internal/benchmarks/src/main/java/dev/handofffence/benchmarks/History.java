@@ -22,12 +22,9 @@ final class History {
       RESET session_replication_role
       """;
 
-  /**
-   * Takes and keeps the statistics of a moment at which five jobs are ready and ten are running.
-   */
+  /** Takes the statistics of a moment at which five jobs are ready and ten are running. */
   static final String ANALYZE_BUSY_JOBS =
       """
-      ALTER TABLE durable.dispatch SET (autovacuum_enabled = off);
       INSERT INTO durable.dispatch (due_at, scope_key, contract_key, work_id, state, leased_at)
       SELECT clock_timestamp(), scope_key, contract_key, durable.first_id_at(now() + n * interval '1 ms'),
         (CASE WHEN n <= 10 THEN 'leased' ELSE 'ready' END)::durable.dispatch_state, CASE WHEN n <= 10 THEN now() END
@@ -39,12 +36,18 @@ final class History {
   /** Like {@link #ANALYZE_BUSY_JOBS}, for db-scheduler. */
   static final String ANALYZE_BUSY_TASKS =
       """
-      ALTER TABLE scheduled_tasks SET (autovacuum_enabled = off);
       INSERT INTO scheduled_tasks (task_name, task_instance, execution_time, picked, last_heartbeat, version)
       SELECT 'charge', 'busy-' || n, clock_timestamp(), n <= 10, CASE WHEN n <= 10 THEN now() END, 1
       FROM generate_series(1, 15) n;
       ANALYZE scheduled_tasks;
       DELETE FROM scheduled_tasks
+      """;
+
+  /** Keeps autovacuum from replacing the statistics of both queues. */
+  static final String KEEP_STATISTICS =
+      """
+      ALTER TABLE durable.dispatch SET (autovacuum_enabled = off);
+      ALTER TABLE scheduled_tasks SET (autovacuum_enabled = off)
       """;
 
   private History() {}

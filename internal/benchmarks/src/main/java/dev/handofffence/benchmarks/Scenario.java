@@ -22,7 +22,11 @@ enum Scenario {
       Kind.SLOW_CALLBACK, 10, 10, List.of(Contender.FENCE, Contender.DEFAULT_DB_SCHEDULER)),
   OLD_SNAPSHOT(Kind.OLD_SNAPSHOT, 0, 0, List.of(Contender.FENCE)),
   OLD_SNAPSHOT_FEATURES(Kind.OLD_SNAPSHOT, 0, 0, Contender.FEATURES),
-  LONG_REPORT(Kind.LONG_REPORT, 0, 0, List.of(Contender.FENCE, Contender.DEFAULT_DB_SCHEDULER)),
+  LONG_REPORT(
+      Kind.LONG_REPORT,
+      0,
+      0,
+      List.of(Contender.FENCE, Contender.UNANALYZED_DB_SCHEDULER, Contender.DEFAULT_DB_SCHEDULER)),
   AGED_STORE(Kind.AGED, 0, 0, List.of(Contender.FENCE)),
   GENERATOR(Kind.GENERATOR, 0, 0, List.of(Contender.FENCE));
 
@@ -32,7 +36,11 @@ enum Scenario {
     BACKLOG("Orders paid per second"),
     SLOW_CALLBACK("Orders paid per second", "Most orders charged but not paid"),
     OLD_SNAPSHOT("Buffer accesses per payment", "Server CPU (ms/payment)"),
-    LONG_REPORT("Buffer accesses per payment", "Median wait (ms)", "p99 wait (ms)"),
+    LONG_REPORT(
+        "Buffer accesses per payment",
+        "Server CPU (ms/payment)",
+        "Median wait (ms)",
+        "p99 wait (ms)"),
     GENERATOR("Buffer accesses after real jobs", "After generated jobs"),
     AGED("WAL per payment (KB)");
 

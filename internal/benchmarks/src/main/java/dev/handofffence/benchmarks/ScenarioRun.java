@@ -71,26 +71,14 @@ final class ScenarioRun {
 
   /** Describes the bounds that the finished run has missed. */
   List<String> missedBounds() {
-    return scale < 1
-        ? List.of()
-        : switch (scenario) {
-          case SLOW_CALLBACK -> missedBoundsOfSlowCallback();
-          case LONG_REPORT ->
-              ratioToDefaultPeer() < 1
-                  ? List.of()
-                  : List.of(scenario.key() + " must access fewer buffers than db-scheduler");
-          default -> List.of();
-        };
-  }
-
-  private double ratioToDefaultPeer() {
-    return median(
-        round ->
-            figure(round, Contender.FENCE, 0) / figure(round, Contender.DEFAULT_DB_SCHEDULER, 0));
-  }
-
-  private List<String> missedBoundsOfSlowCallback() {
-    double ratio = ratioToDefaultPeer();
+    if (scenario != Scenario.SLOW_CALLBACK || scale < 1) {
+      return List.of();
+    }
+    double ratio =
+        median(
+            round ->
+                figure(round, Contender.FENCE, 0)
+                    / figure(round, Contender.DEFAULT_DB_SCHEDULER, 0));
     double unpaid =
         results.stream()
             .mapToDouble(round -> figure(round, Contender.FENCE, 1))

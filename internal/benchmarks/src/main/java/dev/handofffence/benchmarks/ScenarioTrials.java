@@ -62,6 +62,9 @@ final class ScenarioTrials implements AutoCloseable {
     this.monitor = new Monitor(database);
     this.reader = database.connectAsSuperuser();
     this.url = database.url().replaceFirst(":\\d+/", ":" + port + "/");
+    if (scenario.kind == Scenario.Kind.LONG_REPORT) {
+      monitor.execute(History.KEEP_STATISTICS);
+    }
     try {
       startWorkers(1, Workload.PAYMENT);
       placeOrders(openCheckout(), 100, scaled(100));
@@ -80,7 +83,9 @@ final class ScenarioTrials implements AutoCloseable {
           isFence
               ? History.deadJobs(jobs, LONG_REPORT_RATE)
               : History.deadTasks(jobs, LONG_REPORT_RATE));
-      monitor.execute(isFence ? History.ANALYZE_BUSY_JOBS : History.ANALYZE_BUSY_TASKS);
+      if (contender != Contender.UNANALYZED_DB_SCHEDULER) {
+        monitor.execute(isFence ? History.ANALYZE_BUSY_JOBS : History.ANALYZE_BUSY_TASKS);
+      }
     } else if (scenario.kind == Scenario.Kind.AGED) {
       monitor.execute(History.finishedJobs(scaled(300_000)));
     }
@@ -197,11 +202,13 @@ final class ScenarioTrials implements AutoCloseable {
     waits.clear();
     int payments = scaled(20 * LONG_REPORT_RATE);
     monitor.resetStatements();
+    double cpuBefore = monitor.serverCpuMillis();
     placeOrders(checkout, LONG_REPORT_RATE, payments);
     monitor.awaitPayments();
+    double cpu = (monitor.serverCpuMillis() - cpuBefore) / payments;
     double[] millis = waits.stream().mapToDouble(Double::doubleValue).sorted().toArray();
     Shop.require("charges", payments, millis.length);
-    return List.of(monitor.countBuffers() / payments, millis[millis.length / 2], p99(millis));
+    return List.of(monitor.countBuffers() / payments, cpu, millis[millis.length / 2], p99(millis));
   }
 
   /** Fails unless each scan costs the same after generated jobs as after real ones. */
