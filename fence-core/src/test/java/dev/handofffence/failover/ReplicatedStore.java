@@ -134,10 +134,14 @@ abstract class ReplicatedStore {
   }
 
   /**
-   * Makes reconciliation due immediately. Then waits until every unfinished job either needs an
-   * operator or is at least a day from being due.
+   * Lets the due jobs run, and makes reconciliation due. Then waits until every unfinished job
+   * either needs an operator or is at least a day from being due.
    */
   static void awaitIdle(PostgresCluster server) {
+    // Skipping the waits backdates the failover, which would change the result of a review.
+    awaitTrue(
+        server,
+        "SELECT count(*) = 0 FROM durable.dispatch WHERE state <> 'suspended' AND due_at < now() + interval '1 day'");
     sql(server, Merchant.RECONCILE_NOW);
     awaitTrue(
         server,
