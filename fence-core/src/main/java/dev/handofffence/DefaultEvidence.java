@@ -178,4 +178,20 @@ final class DefaultEvidence<R> implements Evidence<R> {
   public String toString() {
     return "Evidence[" + (several.isEmpty() ? kind : several) + "]";
   }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof DefaultEvidence<?> evidence
+        && kind == evidence.kind
+        && Objects.deepEquals(result, evidence.result)
+        && Objects.equals(code, evidence.code)
+        && Objects.equals(reference, evidence.reference)
+        && Objects.equals(timeout, evidence.timeout)
+        && several.equals(evidence.several);
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(kind, code, reference, several);
+  }
 }

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** The implementation of {@link RetryPolicy}. */
 final class DefaultRetryPolicy implements RetryPolicy {
@@ -127,6 +128,20 @@ final class DefaultRetryPolicy implements RetryPolicy {
   @Override
   public List<Duration> offsets() {
     return offsets;
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof DefaultRetryPolicy policy && values().equals(policy.values());
+  }
+
+  @Override
+  public int hashCode() {
+    return values().hashCode();
+  }
+
+  private List<Object> values() {
+    return List.of(maxAttempts, initialDelay, maxDelay, jitter, maxAge, offsets);
   }
 
   private static RetryPolicy withDefaults(int attempts, List<Duration> offsets) {

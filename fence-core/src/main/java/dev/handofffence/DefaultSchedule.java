@@ -9,6 +9,7 @@ import java.time.DayOfWeek;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalTime;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -151,5 +152,19 @@ final class DefaultSchedule implements Schedule {
   @Override
   public String toString() {
     return "Schedule[" + expression() + ", contract=" + template.contract() + "]";
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof DefaultSchedule schedule && values().equals(schedule.values());
+  }
+
+  @Override
+  public int hashCode() {
+    return values().hashCode();
+  }
+
+  private List<Object> values() {
+    return List.of(template, expression(), zone(), start(), catchUp, overlap, formerName());
   }
 }

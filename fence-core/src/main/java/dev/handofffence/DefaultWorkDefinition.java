@@ -9,9 +9,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import org.jooq.DSLContext;
 import org.jspecify.annotations.Nullable;
 
 /** The implementation of {@link WorkDefinition}. */
@@ -44,9 +46,52 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
     @Override
     public WorkExecutor<P, R> executor() {
       return work -> {
-        Handoff<Void, R> handoff = work.handOff(tx -> authorization.allows(tx, work));
-        return call.apply(settings.apply(handoff)).execute(work);
+        AtomicBoolean wasAsked = new AtomicBoolean();
+        Handoff<Void, R> handoff =
+            work.handOff(
+                tx -> {
+                  wasAsked.set(true);
+                  return authorization.allows(tx, work);
+                });
+        try {
+          return call.apply(settings.apply(handoff)).execute(work);
+        } catch (Exception e) {
+          if (wasAsked.get() || e instanceof InterruptedException) {
+            throw e;
+          }
+          return denyOrRetry(work, e);
+        }
       };
+    }
+
+    /**
+     * Ends an attempt whose adapter could not build its request. What revoked the job, such as a
+     * deleted user, may be the cause, so a denial wins. An approval is rolled back.
+     */
+    private WorkExit<R> denyOrRetry(WorkContext<P, R> work, Exception failure) {
+      AtomicBoolean wasAllowed = new AtomicBoolean();
+      Handoff<Void, R> handoff =
+          work.handOff(
+              tx -> {
+                if (!authorization.allows(tx, work)) {
+                  return false;
+                }
+                wasAllowed.set(true);
+                throw failure instanceof RuntimeException unchecked
+                    ? unchecked
+                    : new IllegalStateException("The request could not be built", failure);
+              });
+      WorkExit<R> retry = WorkExit.retryBeforeEffect("executor_exception");
+      WorkExit<R> exit = settings.apply(handoff).thenSend(key -> retry);
+      return wasAllowed.get() ? retry : exit;
+    }
+  }
+
+  /** The authorization of a job that nothing can revoke. */
+  private record Always<P, R>() implements Authorization<P, R> {
+    @Override
+    public boolean allows(DSLContext tx, Work<P, R> work) {
+      return true;
     }
   }
 
@@ -188,6 +233,11 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
   }
 
   @Override
+  public boolean isAlwaysAuthorized() {
+    return body instanceof Managed<P, R> managed && managed.authorization() instanceof Always<P, R>;
+  }
+
+  @Override
   public Optional<ProviderAdapter<P, R>> adapter() {
     return Optional.ofNullable(options.adapter);
   }
@@ -285,7 +335,7 @@ final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
 
     @Override
     public CallStep<P, R> alwaysAuthorized() {
-      return authorize((tx, work) -> true);
+      return authorize(new Always<>());
     }
 
     @Override

@@ -32,7 +32,9 @@ public interface ProviderAdapter<P, R> {
    * @param work the job and its attempt context
    * @param handoff has not run yet; it already has the application's authorization and mappings
    * @return the exit from {@link Handoff#thenSend}
-   * @throws Exception as for {@link WorkExecutor#execute}
+   * @throws Exception if the request cannot be built. Nothing may have been sent before the
+   *     handoff, so the job is retried without an effect, unless its authorization denies it. After
+   *     the handoff, as for {@link WorkExecutor#execute}.
    */
   WorkExit<R> execute(WorkContract<P, R> contract, WorkContext<P, R> work, Handoff<Void, R> handoff)
       throws Exception;

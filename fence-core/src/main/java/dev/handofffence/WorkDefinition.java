@@ -152,6 +152,11 @@ public sealed interface WorkDefinition<P, R> permits DefaultWorkDefinition {
   /** {@return the contract whose jobs this definition runs} */
   WorkContract<P, R> contract();
 
+  /**
+   * {@return whether the definition was declared with {@link AuthorizationStep#alwaysAuthorized}}
+   */
+  boolean isAlwaysAuthorized();
+
   /** {@return the adapter that makes the provider call, if any} */
   Optional<ProviderAdapter<P, R>> adapter();
 

@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A job to enqueue, created by {@link WorkContract#request}. Immutable.
@@ -330,6 +331,27 @@ public final class WorkRequest<P, R> {
   /** {@return the headers as an unmodifiable map} */
   public Map<String, String> headers() {
     return options.headers;
+  }
+
+  /**
+   * Compares the contract's name and version, the key, the payload and all settings of the request.
+   * Payloads are compared with {@link Objects#deepEquals}. The queue does not use this method to
+   * find duplicates.
+   */
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof WorkRequest<?, ?> request
+        && contract.name().equals(request.contract.name())
+        && contract.version() == request.contract.version()
+        && key.equals(request.key)
+        && Objects.deepEquals(payload, request.payload)
+        && options.equals(request.options)
+        && identity.equals(request.identity);
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(contract.name(), key);
   }
 
   /** Returns a description that omits the key and payload, which may contain personal data. */

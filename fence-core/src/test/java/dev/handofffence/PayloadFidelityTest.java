@@ -101,6 +101,25 @@ class PayloadFidelityTest {
   }
 
   @Test
+  void keyReusedWithDifferentPayload_errorNamesTheContract() {
+    var contract = contract(String.class);
+    queue.enqueueAndCommit(contract.request("secret", "first"));
+
+    assertThatThrownBy(() -> queue.enqueueAndCommit(contract.request("secret", "second")))
+        .hasMessageContainingAll("DUR102", "contract " + name)
+        .hasMessageNotContaining("secret");
+  }
+
+  record Activation(Object user) {}
+
+  @Test
+  void payloadThatCannotBeRestored_errorSuggestsAnId() {
+    var request =
+        contract(Activation.class).request("k", new Activation(new Price(BigDecimal.ONE, "")));
+    assertThatThrownBy(() -> queue.enqueueAndCommit(request)).hasMessageContaining("pass its ID");
+  }
+
+  @Test
   void keyReusedWithDifferentPayloadInBatch_errorNamesTheRequest() {
     var contract = contract(Price.class);
     queue.enqueueAndCommit(contract.request("b", new Price(BigDecimal.ONE, "\" 1.0")));

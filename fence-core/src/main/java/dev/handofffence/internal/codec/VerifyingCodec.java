@@ -87,7 +87,8 @@ final class VerifyingCodec<T> implements PayloadCodec<T> {
         "Payloads and results must survive a JSON round trip, but "
             + typeName
             + difference
-            + ". Use a record with concrete field types, add @JsonProperty or @JsonTypeInfo, or"
+            + ". Instead of an entity, pass its ID."
+            + " Otherwise, use a record with concrete field types, add @JsonProperty or @JsonTypeInfo, or"
             + " supply a PayloadCodec. With Jackson 2, java.time types need jackson-datatype-jsr310,"
             + " and Optional needs jackson-datatype-jdk8."
             + (isKotlin ? " Kotlin classes need " + json.kotlinModule() + "." : ""),

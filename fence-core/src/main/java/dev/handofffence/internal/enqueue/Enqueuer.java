@@ -79,11 +79,11 @@ public final class Enqueuer {
     List<EnqueueResult> enqueued = new ArrayList<>(jobs.size());
     for (NewWork job : jobs) {
       OperationResult<Enqueued> result = Objects.requireNonNull(results.get(job.id()));
-      if (jobs.size() > 1 && result instanceof OperationResult.Failure<Enqueued> rejection) {
+      if (result instanceof OperationResult.Failure<Enqueued> rejection) {
         // The key is application data, so the message identifies the request by its index.
+        String request = jobs.size() == 1 ? "request" : "requests[" + enqueued.size() + "]";
         throw new FenceException(
-            rejection.problem(),
-            "requests[%d] for contract %s".formatted(enqueued.size(), job.contract().name()));
+            rejection.problem(), request + " for contract " + job.contract().name());
       }
       enqueued.add(result.orElseThrow());
     }

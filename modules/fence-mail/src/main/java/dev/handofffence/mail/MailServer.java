@@ -120,7 +120,8 @@ public sealed interface MailServer permits DefaultMailServer {
      * @param message an empty message
      * @param work the job
      * @throws Exception if the message cannot be written. Nothing is sent. An {@link
-     *     jakarta.mail.internet.AddressException} fails the job; after others, it is retried.
+     *     jakarta.mail.internet.AddressException} fails the job; after others, it is retried unless
+     *     its authorization denies it.
      */
     void compose(MimeMessage message, Work<P, Void> work) throws Exception;
   }

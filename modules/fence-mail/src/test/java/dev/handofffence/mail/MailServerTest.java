@@ -15,10 +15,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.Effect;
+import dev.handofffence.Provider;
+import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
 import dev.handofffence.test.FakeMailServer;
@@ -39,10 +42,12 @@ import jakarta.mail.internet.ParameterList;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.jooq.DSLContext;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -450,6 +455,56 @@ class MailServerTest {
             .sendWith(server().message(MailServerTest::compose)));
     send(ADA);
     assertJob(FAILED, NO, 0);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"MANUAL_RESOLUTION, true", "MANUAL_RESOLUTION, false", "IDEMPOTENT, false"})
+  void denial_winsOverTheComposersException(ProviderSafety safety, boolean isChecked) {
+    var contract = MailServer.contract("receipt", String.class, safety);
+    worker.register(
+        WorkDefinition.of(contract)
+            .authorize((tx, work) -> false)
+            .sendWith(server().message(failingComposer(isChecked)))
+            .ifDenied(WorkExit.failedWithoutEffect("user_deleted")));
+    worker.run(contract.request("order-1", ADA));
+    assertJob(FAILED, NO, 0);
+    assertThat(job().code()).contains("user_deleted");
+    assertThat(job().attempt()).isOne();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"MANUAL_RESOLUTION, true", "MANUAL_RESOLUTION, false", "IDEMPOTENT, false"})
+  void composersExceptionOfAnAuthorizedJob_isRetriedAndLeavesNoTrace(
+      ProviderSafety safety, boolean isChecked, DSLContext db) {
+    db.execute("create table if not exists approval (job text)");
+    var contract =
+        MailServer.contract("receipt", String.class, safety)
+            .provider(Provider.named("mail").circuitBreaker(1, Duration.ofMinutes(15)));
+    worker.register(
+        WorkDefinition.of(contract)
+            .authorize((tx, work) -> tx.execute("insert into approval values (?)", work.key()) == 1)
+            .sendWith(server().message(failingComposer(isChecked)))
+            .ifThrown(NoSuchElementException.class, e -> WorkExit.rejected("only_for_sends")));
+    worker.run(contract.request("order-1", ADA));
+    assertJob(READY, NO, 0);
+    assertThat(job().code()).contains("executor_exception");
+    assertThat(
+            db.fetch("select convert_from(stack_trace, 'UTF8') from durable.attempt_error")
+                .formatCSV())
+        .contains("no such user");
+    assertThat(db.fetch("select job from approval")).isEmpty();
+
+    worker.register(define(contract, MailServerTest::compose));
+    worker.advance(Duration.ofMinutes(5)); // an open circuit would hold the job for longer
+    assertJob(SUCCEEDED, YES, 1);
+  }
+
+  private static MailServer.Composer<String> failingComposer(boolean isChecked) {
+    return (message, work) -> {
+      throw isChecked
+          ? new MessagingException("no such user")
+          : new NoSuchElementException("no such user");
+    };
   }
 
   @Test
