@@ -6,11 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.adyen.model.checkout.PaymentRequest;
 import com.adyen.service.checkout.PaymentsApi;
+import com.adyen.service.exception.ApiException;
 import com.braintreegateway.BraintreeGateway;
 import com.paypal.sdk.models.CaptureOrderInput;
 import com.twilio.http.NetworkHttpClient;
 import com.twilio.http.TwilioRestClient;
 import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkExit;
 import dev.handofffence.test.FenceTest;
 import feign.Feign;
 import java.time.Duration;
@@ -74,6 +76,16 @@ final class DefaultClientsTest extends StubbedProviders {
     assertRepeats(
         UNAVAILABLE,
         job(work -> succeeded(adyen.payments(new PaymentRequest()).getPspReference())));
+  }
+
+  @Test
+  void adyenWithMappedErrors_reportsAFalseNo() {
+    var job =
+        AdyenRecipe.pay(adyenApi(), order -> new PaymentRequest().reference(order))
+            .ifThrown(ApiException.class, e -> WorkExit.ofHttpError(e.getStatusCode(), null));
+    proxy.maxDelay(Duration.ZERO);
+    assertThatThrownBy(() -> verify(job))
+        .hasMessageContaining(UNAVAILABLE + ", and the client's retries got 429");
   }
 
   @Test

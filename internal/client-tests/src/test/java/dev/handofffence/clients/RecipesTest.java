@@ -14,6 +14,7 @@ import dev.handofffence.WorkState;
 import dev.handofffence.test.FenceTest;
 import dev.handofffence.test.ProviderProxy;
 import java.time.Duration;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import software.amazon.awssdk.services.sesv2.SesV2Client;
 import software.amazon.awssdk.services.sns.SnsClient;
@@ -25,6 +26,19 @@ final class RecipesTest extends StubbedProviders {
   static {
     // Early enough, because each test class has its own JVM.
     System.setProperty("sun.net.http.retryPost", "false");
+  }
+
+  @BeforeEach
+  void useErrorsThatTheSdksParse() {
+    proxy.errorBody("application/json", status -> error(status).build().getBody());
+  }
+
+  private void mayDecline(ResponseDefinitionBuilder decline) {
+    var response = decline.build();
+    proxy.mayDecline(
+        response.getStatus(),
+        response.getHeaders().getContentTypeHeader().firstValue(),
+        response.getBody());
   }
 
   @Test
@@ -61,6 +75,7 @@ final class RecipesTest extends StubbedProviders {
 
   @Test
   void twilio_isSafe() {
+    mayDecline(error(400));
     var job = text(TwilioRecipe.client("AC1", "token"));
     verify(job);
     assertMapsErrors(job);
@@ -90,6 +105,7 @@ final class RecipesTest extends StubbedProviders {
 
   @Test
   void adyen_isSafe() {
+    mayDecline(adyenPayment("Refused"));
     var job = AdyenRecipe.pay(adyenApi(), order -> new PaymentRequest().reference(order));
     verify(job);
     assertThat(run(job, adyenPayment("Refused")).state()).isEqualTo(WorkState.FAILED);
@@ -101,6 +117,7 @@ final class RecipesTest extends StubbedProviders {
 
   @Test
   void braintree_isSafe() {
+    mayDecline(braintreeError(braintreeSale("processor_declined")));
     var job = BraintreeRecipe.sell(braintreeGateway(), StubbedProviders::sale);
     verify(job);
     assertThat(run(job, braintreeError("")).code()).contains("invalid");
@@ -112,6 +129,7 @@ final class RecipesTest extends StubbedProviders {
 
   @Test
   void paypal_isSafe() {
+    mayDecline(paypalCapture("DECLINED"));
     proxy.idempotencyKey(request -> request.header("PayPal-Request-Id"));
     proxy.exempt(request -> request.path().equals("/v1/oauth2/token"));
     var job =

@@ -9,6 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +28,9 @@ final class DefaultFakeProvider<R extends @Nullable Object> implements FakeProvi
   private final Map<UUID, StoredRequest<R>> responses = new HashMap<>();
   private final Deque<Behavior> planned = new ArrayDeque<>();
   private final List<Supplier<? extends Exception>> ambiguousFailures = new ArrayList<>();
+  private final List<Callable<? extends R>> declines = new ArrayList<>();
+  private final AtomicReference<@Nullable Callable<? extends R>> currentDecline =
+      new AtomicReference<>();
   private volatile Function<UUID, Behavior> behaviors = key -> nextBehavior();
   private Duration keyLifetime = Duration.ofHours(24);
 
@@ -81,6 +86,10 @@ final class DefaultFakeProvider<R extends @Nullable Object> implements FakeProvi
     Behavior behavior = behaviors.apply(key);
     try {
       behavior.before();
+      Callable<? extends R> decline = currentDecline.getAndSet(null);
+      if (decline != null) {
+        return decline.call();
+      }
       Reply<R> reply = receive(key, parameters, behavior);
       behavior.after(reply.causedEffect);
       return reply.stored.response.get();
@@ -223,6 +232,16 @@ final class DefaultFakeProvider<R extends @Nullable Object> implements FakeProvi
 
   synchronized List<Supplier<? extends Exception>> ambiguousFailures() {
     return List.copyOf(ambiguousFailures);
+  }
+
+  @Override
+  public synchronized FakeProvider<R> mayDecline(Callable<? extends R> decline) {
+    declines.add(Objects.requireNonNull(decline, "decline"));
+    return this;
+  }
+
+  synchronized List<FaultScenario> declineScenarios() {
+    return Faults.declines(declines, currentDecline::set);
   }
 
   /** Overrides the behavior of all calls while an action runs. */

@@ -16,6 +16,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +32,9 @@ final class DefaultProviderProxy implements ProviderProxy {
   private final List<Request> requests = new CopyOnWriteArrayList<>();
   private final List<Predicate<Request>> exemptions = new CopyOnWriteArrayList<>();
   private final Queue<Function<Response, Reply>> planned = new ConcurrentLinkedQueue<>();
+  private final List<Response> declines = new CopyOnWriteArrayList<>();
+  private volatile IntFunction<Response> errors =
+      status -> Response.of(status, "application/json", "{}");
   private volatile Function<Request, Optional<String>> key = each -> each.header("Idempotency-Key");
   private volatile Duration maxDelay = Duration.ofSeconds(200);
   private volatile Handler handler = this::applyPlannedFault;
@@ -140,6 +144,32 @@ final class DefaultProviderProxy implements ProviderProxy {
   }
 
   @Override
+  public ProviderProxy errorBody(String contentType, IntFunction<String> body) {
+    Objects.requireNonNull(contentType, "contentType");
+    Objects.requireNonNull(body, "body");
+    errors = status -> Response.of(status, contentType, body.apply(status));
+    return this;
+  }
+
+  Response error(int status) {
+    return errors.apply(status);
+  }
+
+  @Override
+  public ProviderProxy mayDecline(int status, String contentType, String body) {
+    if (status < 200 || status > 599) {
+      throw new IllegalArgumentException("status must be between 200 and 599, but was " + status);
+    }
+    Objects.requireNonNull(contentType, "contentType");
+    declines.add(Response.of(status, contentType, Objects.requireNonNull(body, "body")));
+    return this;
+  }
+
+  List<Response> declines() {
+    return List.copyOf(declines);
+  }
+
+  @Override
   public void dropResponse() {
     planned.add(response -> Reply.NONE);
   }
@@ -149,7 +179,7 @@ final class DefaultProviderProxy implements ProviderProxy {
     if (status < 400 || status > 599) {
       throw new IllegalArgumentException("status must be between 400 and 599, but was " + status);
     }
-    planned.add(response -> Response.error(status));
+    planned.add(response -> error(status));
   }
 
   @Override

@@ -10,7 +10,6 @@ import dev.handofffence.WorkRequest;
 import dev.handofffence.WorkState;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
 
@@ -31,26 +30,26 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
   private final ManualWorker worker;
   private final Supplier<WorkRequest<P, R>> requests;
   private final ObservedProvider provider;
-  private final Set<String> exemptTables;
+  private final LockRules lockRules;
   private final WorkContract<P, R> contract;
   private final boolean hasReconciler;
   private final Faults faults;
-  private ScenarioRun run = new ScenarioRun(Faults.NONE, Set.of());
+  private ScenarioRun run;
 
   FailureModeVerifier(
       WorkQueue queue,
       StoreTime storeTime,
       ManualWorker applicationWorker,
       Supplier<WorkRequest<P, R>> requests,
-      ObservedProvider provider,
-      Set<String> exemptTables) {
+      ObservedProvider provider) {
     this.queue = queue;
     this.storeTime = storeTime;
     this.requests = requests;
     this.provider = provider;
-    this.exemptTables = exemptTables;
     this.contract = requests.get().contract();
     WorkDefinition<P, R> definition = applicationWorker.definition(contract);
+    this.lockRules = applicationWorker.lockRules(definition);
+    this.run = new ScenarioRun(Faults.NONE, lockRules);
     this.hasReconciler =
         definition.reconciler().isPresent()
             && contract.providerSafety() != ProviderSafety.MANUAL_RESOLUTION;
@@ -74,18 +73,20 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
         ScenarioResult result = runScenario(scenario);
         report.add(result);
         if (result.mistakes().contains(Mistake.CLIENT_REPEATED)) {
-          break; // retries in the background would be blamed on the next scenario
+          report.throwIfAny(); // retries in the background would be blamed on the next scenario
+        } else if (result.mistakes().isEmpty()) {
+          provider.variants(result.run()).forEach(variant -> report.add(runScenario(variant)));
         }
       }
     } finally {
       storeTime.clear();
     }
-    report.throwIfAny();
+    report.finish();
   }
 
   private ScenarioResult runScenario(FaultScenario scenario) {
     storeTime.clear();
-    run = new ScenarioRun(scenario, exemptTables);
+    run = new ScenarioRun(scenario, lockRules);
     WorkQueue scoped =
         scenario.disablesScope() ? queue.scope("failure-modes." + UUID.randomUUID()) : queue;
     WorkRequest<P, R> request = request("");

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -162,4 +163,14 @@ public sealed interface FakeProvider<R extends @Nullable Object> permits Default
    * @return this provider
    */
   FakeProvider<R> mayThrow(Supplier<? extends Exception> failure);
+
+  /**
+   * Registers what the real provider's client does when a request is declined. {@link
+   * TestWorker#verifyFailureModes} answers a call in this way without applying the effect, and
+   * fails if the executor reports a success. Each call adds one scenario.
+   *
+   * @param decline returns the response or throws the exception of a declined request
+   * @return this provider
+   */
+  FakeProvider<R> mayDecline(Callable<? extends R> decline);
 }

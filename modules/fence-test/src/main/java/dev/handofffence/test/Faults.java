@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jooq.DSLContext;
@@ -114,6 +115,27 @@ final class Faults {
           throw new IllegalStateException("connection reset");
         };
     return new FaultScenario(KEY_EXPIRY, FaultPoint.APPLIED, outage, Expectation.ANY);
+  }
+
+  /**
+   * Returns a scenario for each decline that the test has registered.
+   *
+   * @param answerWith makes the provider answer the current call with a decline
+   */
+  static <T> List<FaultScenario> declines(List<T> declines, Consumer<T> answerWith) {
+    List<FaultScenario> scenarios = new ArrayList<>();
+    for (T decline : declines) {
+      scenarios.add(
+          new FaultScenario(
+              "the provider answered with decline " + (scenarios.size() + 1),
+              FaultPoint.CALLED,
+              attempt -> {
+                attempt.markDeclined();
+                answerWith.accept(decline);
+              },
+              Expectation.ANY));
+    }
+    return scenarios;
   }
 
   /** Returns the scenarios in which the fence must refuse the handoff. */

@@ -26,7 +26,8 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  *
  * <p>Constructors and methods can declare parameters of type {@link TestWorker}, {@link
  * dev.handofffence.WorkQueue}, {@link org.jooq.DSLContext} and {@link javax.sql.DataSource}. The
- * queue is cleared before each test; application tables are not.
+ * queue is cleared before each test; application tables are not. Clearing fails while a background
+ * worker has a live heartbeat, so close any worker that a test starts.
  *
  * <p>To use an existing server (PostgreSQL 16 or newer), set the environment variable or system
  * property {@code FENCE_TEST_JDBC_URL} to a JDBC URL with superuser credentials. Otherwise the

@@ -1,5 +1,6 @@
 package dev.handofffence.test;
 
+import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
@@ -52,6 +53,7 @@ final class ManualWorker implements TestWorker {
   private final int concurrency;
   private final Map<String, WorkDefinition<?, ?>> definitions = new LinkedHashMap<>();
   private final Set<String> exemptTables = new HashSet<>();
+  private final Set<String> exemptContracts = new HashSet<>();
 
   /**
    * One worker per nesting level of {@link #runOnce} calls. These calls are nested when a test runs
@@ -112,6 +114,7 @@ final class ManualWorker implements TestWorker {
 
   @Override
   public <P, R> Work<P, R> run(WorkRequest<P, R> request) {
+    requireRunnable();
     queue.enqueueAndCommit(request);
     runDue();
     return queue.find(request.contract(), request.key()).orElseThrow();
@@ -123,10 +126,35 @@ final class ManualWorker implements TestWorker {
    */
   @Override
   public void runDue() {
-    Due before = new Due(0, 0);
+    requireRunnable();
+    Due before = new Due(0, 0, 0);
     for (Due due = storeTime.due(); due.count() > 0 && !due.equals(before); due = storeTime.due()) {
       before = due;
       runOnce();
+    }
+  }
+
+  private void requireRunnable() {
+    requireNoTransaction();
+    storeTime.requireNoOtherWorker();
+  }
+
+  /** Refuses a transaction of the test. That of a running job's callback is allowed. */
+  @SuppressWarnings("UnusedException") // its advice is about a call that the test did not make
+  private void requireNoTransaction() {
+    if (nestingDepth > 0) {
+      return;
+    }
+    try {
+      queue.enqueueAllAndCommit(List.of()); // writes nothing, but is refused inside a transaction
+    } catch (FenceException e) {
+      if (e.problem() != Problem.TRANSACTION_REQUIRED) {
+        throw e;
+      }
+      throw new IllegalStateException(
+          "The test worker was called inside a transaction, whose jobs it cannot see. Remove"
+              + " @Transactional from the test, or commit first. To list uncommitted jobs, call"
+              + " enqueued(transaction, contract).");
     }
   }
 
@@ -148,6 +176,7 @@ final class ManualWorker implements TestWorker {
 
   @Override
   public <P, R> List<Work<P, R>> enqueued(WorkContract<P, R> contract) {
+    requireNoTransaction();
     return storeTime.enqueued(contract).stream()
         .flatMap(work -> find(queue, contract, work))
         .toList();
@@ -187,13 +216,26 @@ final class ManualWorker implements TestWorker {
   }
 
   private <P, R> void verify(Supplier<WorkRequest<P, R>> requests, ObservedProvider provider) {
-    new FailureModeVerifier<>(queue, storeTime, this, requests, provider, exemptTables).check();
+    requireRunnable();
+    new FailureModeVerifier<>(queue, storeTime, this, requests, provider).check();
   }
 
   @Override
   public TestWorker allowUnlockedReads(String... tables) {
     exemptTables.addAll(List.of(tables));
     return this;
+  }
+
+  @Override
+  public TestWorker allowUnlockedAuthorization(WorkContract<?, ?> contract) {
+    exemptContracts.add(contract.name());
+    return this;
+  }
+
+  LockRules lockRules(WorkDefinition<?, ?> definition) {
+    boolean isExempt =
+        definition.isAlwaysAuthorized() || exemptContracts.contains(definition.contract().name());
+    return new LockRules(exemptTables, !isExempt);
   }
 
   /** Returns the definition of a contract. */
@@ -220,6 +262,7 @@ final class ManualWorker implements TestWorker {
 
   @Override
   public void advance(Duration time) {
+    requireRunnable();
     Duration remaining = time;
     Optional<Duration> next = runUntilNextEvent();
     for (int step = 0; next.isPresent() && next.get().compareTo(remaining) <= 0; step++) {

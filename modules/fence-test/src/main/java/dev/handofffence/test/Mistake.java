@@ -27,6 +27,11 @@ enum Mistake {
       "The authorization read a table without a lock, so it can miss a concurrent revocation.",
       "Add FOR SHARE to the query and to each of its subqueries. If the table cannot revoke the "
           + "job, or another lock protects it, pass its name to TestWorker.allowUnlockedReads."),
+  NO_LOCK(
+      "The authorization approved without taking a lock, so it can miss a revocation.",
+      "Read with FOR SHARE or PESSIMISTIC_READ in the handoff's transaction, not from a cache. A JPA "
+          + "write counts once it is flushed. If nothing can revoke the job, use alwaysAuthorized() or "
+          + "TestWorker.allowUnlockedAuthorization."),
   IGNORED_TOKEN(
       "The executor called the provider after its token was canceled.",
       "Check work.cancellation() between the commit and the call, or use thenSend."),
@@ -71,6 +76,13 @@ enum Mistake {
       "The executor reported no effect, but the provider applied one.",
       "Use ifThrown only for definite rejections by the provider. Let timeouts and connection"
           + " errors propagate to thenSend, or return ambiguous."),
+  RETRY_HID_EFFECT(
+      "The executor reported no effect after the client's retry failed, but the first request had one.",
+      "The answer to a retry says nothing about an earlier request. Use a checked HTTP client, turn "
+          + "off the client's retries, or leave its errors ambiguous (see docs/clients.md)."),
+  DECLINE_AS_SUCCESS(
+      "The executor reported success, but the provider declined the request.",
+      "Check the status and the content of the response, and return rejected for a decline."),
   FALSE_SUCCESS(
       "The executor reported success, but the provider applied no effect.",
       "Let client exceptions propagate to thenSend, which records an ambiguous outcome."),

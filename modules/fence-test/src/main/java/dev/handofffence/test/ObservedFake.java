@@ -19,6 +19,7 @@ record ObservedFake(DefaultFakeProvider<?> provider, StoreTime storeTime)
     ExceptionMappings.check(baseline.run(), provider);
     List<FaultScenario> scenarios = new ArrayList<>(faults.aroundTheCall(baseline.run()));
     scenarios.addAll(faults.duringTheCall(provider.ambiguousFailures()));
+    scenarios.addAll(provider.declineScenarios());
     if (baseline.contract().providerSafety() == ProviderSafety.PROVIDER_KEYED
         && provider.isKeyed()) {
       scenarios.add(Faults.keyExpiry(storeTime, provider.keyLifetime()));

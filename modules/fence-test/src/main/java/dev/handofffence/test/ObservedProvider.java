@@ -13,6 +13,11 @@ interface ObservedProvider {
   /** Returns the scenarios that follow a successful run without faults. */
   List<FaultScenario> scenarios(Faults faults, ScenarioResult baseline);
 
+  /** Returns further scenarios that the executor's behavior in a passed scenario calls for. */
+  default List<FaultScenario> variants(ScenarioRun passed) {
+    return List.of();
+  }
+
   /** Explains what to do about an executor whose calls do not arrive here. */
   String describeMissingCall();
 }

@@ -1,10 +1,8 @@
 package dev.handofffence.test;
 
-import com.sun.net.httpserver.HttpExchange;
 import dev.handofffence.test.FaultScenario.Expectation;
 import dev.handofffence.test.RecordedAttempt.Call;
 import dev.handofffence.test.Reply.Response;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -26,10 +24,19 @@ final class ObservedProxy implements ObservedProvider {
   /** The statuses that leave the effect open, and after which clients commonly retry. */
   private static final List<Integer> AMBIGUOUS_STATUSES = List.of(503, 500, 502, 504, 408);
 
+  /** The statuses with which a client's own retries fail. */
+  private static final List<Integer> RETRY_STATUSES = List.of(429, 500);
+
+  /** Later retries are forwarded, so that a client that never gives up cannot hang the test. */
+  private static final int MAX_FAILED_RETRIES = 10;
+
   private final DefaultProviderProxy proxy;
 
   /** Maps each idempotency key of this scenario to the provider key of the job that owns it. */
   private final Map<String, UUID> owners = new HashMap<>();
+
+  /** The error that the further requests of an attempt get in this scenario. */
+  private final Map<RecordedAttempt, Response> retryErrors = new HashMap<>();
 
   /** The treatment of the current request, which a scenario's fault replaces. */
   private Treatment treatment = Supplier::get;
@@ -47,6 +54,7 @@ final class ObservedProxy implements ObservedProvider {
     proxy.withHandler((request, canHaveEffect) -> handle(run, request, canHaveEffect), action);
     synchronized (this) { // also waits for a request that its client has abandoned
       owners.clear();
+      retryErrors.clear();
     }
   }
 
@@ -61,6 +69,11 @@ final class ObservedProxy implements ObservedProvider {
     }
     Call call = attempt.called(keyOf(request, attempt), "sent " + request);
     call.isHttpRequest = true;
+    Response error = retryErrors.get(attempt);
+    if (error != null && attempt.calls().size() <= 1 + MAX_FAILED_RETRIES) {
+      attempt.note("the proxy answered " + error.status());
+      return error;
+    }
     treatment = Supplier::get;
     attempt.reach(FaultPoint.CALLED);
     return treatment.apply(
@@ -94,16 +107,16 @@ final class ObservedProxy implements ObservedProvider {
     scenarios.add(afterEffect("the connection was closed without a response", sent -> Reply.NONE));
     for (int status : AMBIGUOUS_STATUSES) {
       scenarios.add(
-          afterEffect("the response was replaced with " + status, sent -> Response.error(status)));
+          afterEffect("the response was replaced with " + status, sent -> proxy.error(status)));
     }
     scenarios.add(
         afterEffect(
             "the response was replaced with 503 and Retry-After",
-            sent -> ObservedProxy::inviteRetry));
+            sent -> invitingRetry(proxy.error(503))));
     scenarios.add(afterEffect("the response was cut off", Response::truncated));
     scenarios.add(scenario("the request was lost", forward -> Reply.NONE));
-    scenarios.add(
-        scenario("the request got 503 without an effect", forward -> Response.error(503)));
+    scenarios.add(scenario("the request got 503 without an effect", forward -> proxy.error(503)));
+    scenarios.addAll(Faults.declines(proxy.declines(), decline -> treatment = forward -> decline));
     if (!proxy.maxDelay().isZero()) {
       scenarios.add(
           new FaultScenario(
@@ -112,6 +125,32 @@ final class ObservedProxy implements ObservedProvider {
     scenarios.addAll(faults.aroundTheCall(baseline.run()));
     scenarios.add(faults.slowProvider(FaultPoint.RETURNED));
     return scenarios;
+  }
+
+  /** If a fault made the client repeat a request that had an effect, lets those retries fail. */
+  @Override
+  public List<FaultScenario> variants(ScenarioRun passed) {
+    boolean hasRetried =
+        passed.scenario().point() == FaultPoint.CALLED
+            && passed.attempts().stream()
+                .map(RecordedAttempt::calls)
+                .anyMatch(calls -> calls.size() > 1 && calls.get(0).reachedProvider);
+    return hasRetried
+        ? RETRY_STATUSES.stream()
+            .map(status -> withFailingRetries(passed.scenario(), status))
+            .toList()
+        : List.of();
+  }
+
+  private FaultScenario withFailingRetries(FaultScenario scenario, int status) {
+    return new FaultScenario(
+        scenario.description() + ", and the client's retries got " + status,
+        FaultPoint.CALLED,
+        attempt -> {
+          scenario.fault().inject(attempt);
+          retryErrors.put(attempt, proxy.error(status));
+        },
+        Expectation.ANY);
   }
 
   private FaultScenario afterEffect(String description, Function<Response, Reply> fault) {
@@ -123,9 +162,11 @@ final class ObservedProxy implements ObservedProvider {
         description, FaultPoint.CALLED, attempt -> treatment = fault, Expectation.ANY);
   }
 
-  private static void inviteRetry(HttpExchange client) throws IOException {
-    client.getResponseHeaders().set("Retry-After", "0");
-    Response.error(503).sendTo(client);
+  private static Reply invitingRetry(Response error) {
+    return client -> {
+      client.getResponseHeaders().set("Retry-After", "0");
+      error.sendTo(client);
+    };
   }
 
   /** Withholds the response until the attempt has ended, so that the client times out. */

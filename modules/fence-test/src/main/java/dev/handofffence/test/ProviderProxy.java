@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.Predicate;
 
 /**
@@ -77,13 +78,36 @@ public sealed interface ProviderProxy extends AutoCloseable permits DefaultProvi
    */
   ProviderProxy maxDelay(Duration delay);
 
+  /**
+   * Sets the body of the errors that the proxy injects. Default: an empty JSON object. Many SDKs
+   * cannot parse that, and throw another exception than the one that your {@code ifThrown} maps.
+   *
+   * @param contentType the media type, such as {@code application/json}
+   * @param body returns what the provider sends with a given HTTP status; it is encoded as UTF-8
+   * @return this proxy
+   */
+  ProviderProxy errorBody(String contentType, IntFunction<String> body);
+
+  /**
+   * Registers a response with which the provider declines a request. {@link
+   * TestWorker#verifyFailureModes} sends it without calling the stub, and fails if the executor
+   * reports a success. Each call adds one scenario.
+   *
+   * @param status the HTTP status, which is 200 for some providers
+   * @param contentType the media type, such as {@code application/json}
+   * @param body the body, which is encoded as UTF-8
+   * @return this proxy
+   * @throws IllegalArgumentException if the status is not between 200 and 599
+   */
+  ProviderProxy mayDecline(int status, String contentType, String body);
+
   /** Forwards the next request, and then closes the client's connection without a response. */
   void dropResponse();
 
   /**
    * Forwards the next request, and replaces the stub's response with an error.
    *
-   * @param status the HTTP status; the body is an empty JSON object
+   * @param status the HTTP status; the body comes from {@link #errorBody}
    * @throws IllegalArgumentException if the status is not between 400 and 599
    */
   void failAfter(int status);

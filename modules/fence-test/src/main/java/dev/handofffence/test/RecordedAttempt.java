@@ -7,6 +7,7 @@ import dev.handofffence.WorkExit;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
@@ -78,9 +79,11 @@ final class RecordedAttempt {
   private boolean usedFence;
   private boolean committed;
   private boolean denied;
-  private boolean readWithoutLock;
+  private volatile boolean declined;
   private volatile boolean outlastedDelay;
   private volatile boolean crashed;
+  private @Nullable Mistake lockMistake;
+  private @Nullable Class<?> thrownBySend;
   private @Nullable DSLContext transaction;
   private @Nullable WorkExit<?> exit;
 
@@ -138,6 +141,30 @@ final class RecordedAttempt {
 
   List<Class<?>> mappedTypes() {
     return mappedTypes;
+  }
+
+  /** Records an exception of the provider call, to which the mappings apply. */
+  void sendThrew(Exception error) {
+    thrownBySend = error.getClass();
+    threw(error);
+  }
+
+  /** Returns the mapped type that is nearest to the exception of the provider call, if any. */
+  Optional<Class<?>> reachedMapping() {
+    for (Class<?> type = thrownBySend; type != null; type = type.getSuperclass()) {
+      if (mappedTypes.contains(type)) {
+        return Optional.of(type);
+      }
+    }
+    return Optional.empty();
+  }
+
+  void markDeclined() {
+    declined = true;
+  }
+
+  boolean wasDeclined() {
+    return declined;
   }
 
   boolean hasCrashed() {
@@ -202,12 +229,11 @@ final class RecordedAttempt {
     transaction = tx;
     try {
       reach(FaultPoint.CALLBACK);
+      Optional<LockRules> rules = run.lockRules();
+      int earlierAdvisoryLocks = rules.isPresent() ? LocksSql.advisoryLocks(tx) : 0;
       T result = callback.run(transaction);
-      if (isAllowed.test(result)) {
-        for (String table : run.unlockedReads(tx)) {
-          note("read " + table + " without a lock");
-          readWithoutLock = true;
-        }
+      if (rules.isPresent() && isAllowed.test(result)) {
+        checkLocks(tx, rules.get(), earlierAdvisoryLocks);
       }
       note(isAllowed.test(result) ? "callback allowed" : "callback denied");
       denied |= !isAllowed.test(result);
@@ -219,6 +245,19 @@ final class RecordedAttempt {
     } finally {
       transaction = null;
       enter(Phase.DECIDING);
+    }
+  }
+
+  private void checkLocks(DSLContext tx, LockRules rules, int earlierAdvisoryLocks) {
+    List<String> unlocked = LocksSql.unlockedReads(tx, rules.exemptTables());
+    if (!unlocked.isEmpty()) {
+      unlocked.forEach(table -> note("read " + table + " without a lock"));
+      lockMistake = Mistake.UNLOCKED_READ;
+    } else if (rules.requiresALock()
+        && !LocksSql.hasLockedATable(tx)
+        && LocksSql.advisoryLocks(tx) <= earlierAdvisoryLocks) {
+      note("took no lock");
+      lockMistake = Mistake.NO_LOCK;
     }
   }
 
@@ -257,8 +296,8 @@ final class RecordedAttempt {
     return outlastedDelay;
   }
 
-  boolean hasReadWithoutLock() {
-    return readWithoutLock;
+  Optional<Mistake> lockMistake() {
+    return Optional.ofNullable(lockMistake);
   }
 
   boolean wasDenied() {

@@ -44,7 +44,7 @@ record RecordingHandoff<T, R>(Handoff<T, R> handoff, RecordedAttempt attempt)
               try {
                 return send.send(key, value);
               } catch (Exception e) {
-                attempt.threw(e);
+                attempt.sendThrew(e);
                 throw e;
               }
             });

@@ -28,11 +28,11 @@ interface Reply {
       this.body = body;
     }
 
-    static Response error(int status) {
+    static Response of(int status, String contentType, String body) {
       return new Response(
           status,
-          Map.of("Content-Type", List.of("application/json")),
-          "{}".getBytes(StandardCharsets.UTF_8));
+          Map.of("Content-Type", List.of(contentType)),
+          body.getBytes(StandardCharsets.UTF_8));
     }
 
     int status() {

@@ -3,8 +3,11 @@ package dev.handofffence.test;
 import dev.handofffence.WorkContract;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -14,23 +17,56 @@ import java.util.stream.Collectors;
  */
 final class Report {
 
+  private static final System.Logger LOG = System.getLogger(TestWorker.class.getName());
   private static final int MAX_LISTED = 5;
   private static final int LINE_WIDTH = 100;
 
   private final WorkContract<?, ?> contract;
   private final Map<Mistake, List<ScenarioResult>> results = new EnumMap<>(Mistake.class);
+  private final Set<Class<?>> mappedTypes = new LinkedHashSet<>();
+  private final Set<Class<?>> reachedTypes = new HashSet<>();
 
   Report(WorkContract<?, ?> contract) {
     this.contract = contract;
   }
 
   void add(ScenarioResult result) {
+    for (RecordedAttempt attempt : result.run().attempts()) {
+      mappedTypes.addAll(attempt.mappedTypes());
+      attempt.reachedMapping().ifPresent(reachedTypes::add);
+    }
     for (Mistake mistake : result.mistakes()) {
       results.computeIfAbsent(mistake, key -> new ArrayList<>()).add(result);
     }
   }
 
+  /** Ends a run of all scenarios. Only such a run shows which mappings none of them reaches. */
+  void finish() {
+    List<String> unreached =
+        mappedTypes.stream()
+            .filter(type -> !reachedTypes.contains(type))
+            .map(type -> "ifThrown(" + type.getSimpleName() + ")")
+            .toList();
+    if (unreached.isEmpty()) {
+      throwIfAny();
+      return;
+    }
+    String note =
+        wrap(
+            "No scenario reached these mappings of "
+                + contract
+                + ": "
+                + String.join(", ", unreached)
+                + ". To test them, supply the provider's own responses with mayDecline, ProviderProxy.errorBody or FakeProvider.mayThrow.");
+    throwIfAny("\n\n" + note);
+    LOG.log(System.Logger.Level.WARNING, note);
+  }
+
   void throwIfAny() {
+    throwIfAny("");
+  }
+
+  private void throwIfAny(String suffix) {
     if (!results.isEmpty()) {
       AssertionError failure =
           new AssertionError(
@@ -44,7 +80,7 @@ final class Report {
                               + " is not safe with "
                               + contract.providerSafety()
                               + ".\n\n",
-                          "")));
+                          suffix)));
       results.values().stream()
           .flatMap(group -> group.get(0).run().attempts().stream())
           .flatMap(attempt -> attempt.errors().stream())

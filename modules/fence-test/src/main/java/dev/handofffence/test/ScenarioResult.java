@@ -110,9 +110,7 @@ record ScenarioResult(
     if (attempt.hasOutlastedDelay()) {
       mistakes.add(Mistake.NO_TIMEOUT);
     }
-    if (attempt.hasReadWithoutLock()) {
-      mistakes.add(Mistake.UNLOCKED_READ);
-    }
+    attempt.lockMistake().ifPresent(mistakes::add);
     if (attempt.wasDenied() && hasEarlierCommittedHandoff(attempt)) {
       mistakes.add(Mistake.RETRY_DENIED);
     }
@@ -176,10 +174,11 @@ record ScenarioResult(
     if ((attempt.exit() instanceof WorkExit.NoEffect<?>
             || attempt.exit() instanceof WorkExit.Rejected<?>)
         && attempt.hasEffect()) {
-      mistakes.add(Mistake.UNREPORTED_EFFECT);
+      Call last = attempt.calls().get(attempt.calls().size() - 1);
+      mistakes.add(last.reachedProvider ? Mistake.UNREPORTED_EFFECT : Mistake.RETRY_HID_EFFECT);
     } else if (attempt.exit() instanceof WorkExit.Succeeded<?>
         && !hasEffect(attempt.work().workId())) {
-      mistakes.add(Mistake.FALSE_SUCCESS);
+      mistakes.add(attempt.wasDeclined() ? Mistake.DECLINE_AS_SUCCESS : Mistake.FALSE_SUCCESS);
     }
   }
 

@@ -8,11 +8,9 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.jooq.DSLContext;
 
 /**
  * One execution of a {@link FaultScenario}. It injects the fault and collects the attempts.
@@ -28,12 +26,12 @@ final class ScenarioRun {
   private final Deque<RecordedAttempt> running = new ArrayDeque<>();
   private final List<Runnable> cleanups = new ArrayList<>();
   private final AtomicInteger runningLookups = new AtomicInteger();
-  private final Set<String> exemptTables;
+  private final LockRules lockRules;
   private boolean injected;
 
-  ScenarioRun(FaultScenario scenario, Set<String> exemptTables) {
+  ScenarioRun(FaultScenario scenario, LockRules lockRules) {
     this.scenario = scenario;
-    this.exemptTables = exemptTables;
+    this.lockRules = lockRules;
   }
 
   FaultScenario scenario() {
@@ -98,11 +96,11 @@ final class ScenarioRun {
   }
 
   /**
-   * Returns the tables that a handoff has read without a lock. Only the run without faults checks
-   * this, because the query would reveal a broken transaction before the executor could miss it.
+   * Returns the rules for a handoff's locks. Only the run without faults checks them, because the
+   * query would reveal a broken transaction before the executor could miss it.
    */
-  List<String> unlockedReads(DSLContext tx) {
-    return scenario.equals(Faults.NONE) ? UnlockedReadsSql.tables(tx, exemptTables) : List.of();
+  Optional<LockRules> lockRules() {
+    return scenario.equals(Faults.NONE) ? Optional.of(lockRules) : Optional.empty();
   }
 
   /** Keeps a completion callback's exception for the failure report. */

@@ -98,8 +98,9 @@ final class StoreTime {
    *
    * @param count the number of due rows
    * @param changes the sum of their version counters, such as a job's revision
+   * @param jobs the number of all jobs, which shows that a new due job has replaced a finished one
    */
-  record Due(long count, long changes) {}
+  record Due(long count, long changes, long jobs) {}
 
   /** Identifies a job within a contract. */
   record JobKey(String scope, String key) {}
@@ -131,6 +132,20 @@ final class StoreTime {
 
   /** Deletes all jobs. */
   void clear() {
+    requireNoOtherWorker();
     owner.transaction(tx -> StoreTimeSql.clear(tx.dsl()));
+  }
+
+  /** Throws if a worker has a live heartbeat. The test kit's own workers send none. */
+  void requireNoOtherWorker() {
+    List<String> workers = owner.transactionResult(tx -> StoreTimeSql.liveWorkers(tx.dsl()));
+    if (!workers.isEmpty()) {
+      throw new IllegalStateException(
+          "The test kit does not change a store that is in use, and these workers have a live heartbeat: "
+              + String.join(", ", workers)
+              + ". Give the test a database of its own. If your tests started the worker, close it;"
+              + " with Spring Boot, set fence.worker.enabled=false in all tests that share the database."
+              + " By default, a killed worker counts as live for one more minute.");
+    }
   }
 }

@@ -130,6 +130,13 @@ final class StoreTimeSql {
                     row.get("scope_id", String.class), row.get("idempotency_key", String.class)));
   }
 
+  /** Returns the name and ID of each worker that is neither stopped nor lost. */
+  static List<String> liveWorkers(DSLContext tx) {
+    return tx.resultQuery(
+            "select display_name || ' (' || worker_id || ')' from durable.live_worker order by 1")
+        .fetchInto(String.class);
+  }
+
   static void disableJitter(DSLContext owner) {
     owner.execute("update durable.contract set retry_jitter = 0 where retry_jitter <> 0");
   }
@@ -190,12 +197,16 @@ final class StoreTimeSql {
   static StoreTime.Due due(DSLContext tx) {
     showAllScopes(tx);
     return tx.fetchSingle(
-            "select count(*) as events, coalesce(sum(changes), 0)::bigint as changes from "
+            "select count(*) as events, coalesce(sum(changes), 0)::bigint as changes,"
+                + " (select count(*) from durable.work) as jobs from "
                 + EVENTS
                 + " where at <= clock_timestamp()")
         .map(
             row ->
-                new StoreTime.Due(row.get("events", long.class), row.get("changes", long.class)));
+                new StoreTime.Due(
+                    row.get("events", long.class),
+                    row.get("changes", long.class),
+                    row.get("jobs", long.class)));
   }
 
   static void clear(DSLContext tx) {

@@ -21,6 +21,15 @@ import org.jooq.Configuration;
  * worker.run(request);
  * worker.advance(Duration.ofMinutes(1)); // runs the retry
  * }</pre>
+ *
+ * <p>The methods that run jobs, advance time or delete jobs throw {@link IllegalStateException}
+ * while another worker has a live heartbeat in the store. That check misses processes without a
+ * heartbeat, such as those that only enqueue or that call {@code runOnce}, so give tests a database
+ * of their own.
+ *
+ * <p>The methods that run jobs, and {@link #enqueued(WorkContract)}, also throw that exception
+ * inside a transaction that the queue joins, as in a {@code @Transactional} test. They would not
+ * see its jobs.
  */
 public interface TestWorker {
 
@@ -100,8 +109,11 @@ public interface TestWorker {
    * refused handoff, a database failure, a provider failure or a simulated crash. After each of
    * these scenarios, this method checks the provider's effects against the contract's {@link
    * dev.handofffence.ProviderSafety}. It also reports an authorization that {@linkplain
-   * #allowUnlockedReads reads without a lock}. As a side effect, it deletes all jobs from the
-   * queue.
+   * #allowUnlockedReads reads without a lock} or {@linkplain #allowUnlockedAuthorization takes no
+   * lock}. As a side effect, it deletes all jobs from the queue.
+   *
+   * <p>The report names each {@code ifThrown} mapping that no scenario reached. That alone does not
+   * fail the test; if the test passes, the names are logged as a warning.
    *
    * @param <P> the payload type
    * @param <R> the result type
@@ -136,6 +148,10 @@ public interface TestWorker {
    * IDEMPOTENT}, or is {@code PROVIDER_KEYED} and every request of the job has the same {@linkplain
    * ProviderProxy#idempotencyKey key}. The expiry of keys and the parameters of a repeated request
    * are checked only with a {@link FakeProvider}.
+   *
+   * <p>If the client makes such an allowed retry, the scenario is repeated twice: up to ten retries
+   * get 429, and then 500. The test fails if the executor reports no effect, because the first
+   * request had one.
    *
    * <p>A reconciler's requests are forwarded without faults. The stub must answer them according to
    * the requests that it has received.
@@ -180,4 +196,19 @@ public interface TestWorker {
    * @return this worker
    */
   TestWorker allowUnlockedReads(String... tables);
+
+  /**
+   * Lets a contract's authorization approve without any lock in {@link #verifyFailureModes}. By
+   * default, that fails the test, because the decision may have come from a cache or from another
+   * connection. A locking read, a write and an advisory lock each count as a lock. A JPA write
+   * counts if the authorization flushes it.
+   *
+   * <p>A definition that uses {@code alwaysAuthorized()} needs no exemption, but a custom
+   * executor's {@code handOff(tx -> true)} does. {@linkplain #allowUnlockedReads Unlocked reads}
+   * are still reported. Exemptions accumulate, and last as long as this worker.
+   *
+   * @param contract a contract whose jobs nothing in your tables can revoke
+   * @return this worker
+   */
+  TestWorker allowUnlockedAuthorization(WorkContract<?, ?> contract);
 }

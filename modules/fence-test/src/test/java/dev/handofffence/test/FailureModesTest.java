@@ -25,13 +25,20 @@ import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkReconciler;
+import dev.handofffence.test.ChargeCard.PaymentProvider.Declined;
+import java.io.ByteArrayOutputStream;
+import java.net.ConnectException;
 import java.net.SocketTimeoutException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.function.Function;
+import java.util.logging.Logger;
+import java.util.logging.SimpleFormatter;
+import java.util.logging.StreamHandler;
 import org.jooq.DSLContext;
 import org.jooq.exception.DataAccessException;
 import org.junit.jupiter.api.Tag;
@@ -52,7 +59,7 @@ final class FailureModesTest {
   private final DSLContext db;
 
   FailureModesTest(TestWorker worker, DSLContext db) {
-    this.worker = worker;
+    this.worker = worker.allowUnlockedAuthorization(CONTRACT);
     this.db = db;
   }
 
@@ -484,6 +491,55 @@ final class FailureModesTest {
                     .thenSend(key -> succeeded(bank.call(key))));
     assertThatThrownBy(() -> verifyFailureModes(executor.definition()))
         .hasMessageContainingAll("ifThrown(ClientException)", "mayThrow");
+  }
+
+  @Test
+  @Tag("slow")
+  void declineReportedAsASuccess_isDetectedAndUnreachedMappingsAreNamed() {
+    bank.mayDecline(
+            () -> {
+              throw new Declined();
+            })
+        .mayDecline(() -> "declined");
+    assertThatThrownBy(() -> verifyFailureModes(withMappings()))
+        .hasMessageContainingAll(
+            Mistake.DECLINE_AS_SUCCESS.symptom(),
+            "decline 2",
+            "applied 0 effects",
+            "ifThrown(ConnectException)")
+        .hasMessageNotContainingAny("decline 1", "ifThrown(Declined)");
+  }
+
+  @Test
+  @Tag("slow")
+  void unreachedMappingsOfAPassingTest_areLogged() {
+    bank.mayThrow(NumberFormatException::new).mayThrow(ArrayIndexOutOfBoundsException::new);
+    var job =
+        withMappings()
+            .ifThrown(NumberFormatException.class, e -> WorkExit.ambiguous("exact"))
+            .ifThrown(IllegalArgumentException.class, e -> WorkExit.ambiguous("shadowed"))
+            .ifThrown(IndexOutOfBoundsException.class, e -> WorkExit.ambiguous("superclass"));
+    var text = new ByteArrayOutputStream();
+    var handler = new StreamHandler(text, new SimpleFormatter());
+    Logger log = Logger.getLogger(TestWorker.class.getName());
+    log.addHandler(handler);
+    try {
+      verifyFailureModes(job);
+    } finally {
+      log.removeHandler(handler);
+      handler.close();
+    }
+    assertThat(normalizeWhitespace(text.toString(Charset.defaultCharset())))
+        .contains(
+            ": ifThrown(Declined), ifThrown(ConnectException), ifThrown(IllegalArgumentException).");
+  }
+
+  private WorkDefinition<String, String> withMappings() {
+    return WorkDefinition.of(CONTRACT)
+        .alwaysAuthorized()
+        .send(work -> succeeded(bank.call(work.providerKey())))
+        .ifThrown(Declined.class, e -> WorkExit.rejected("declined"))
+        .ifThrown(ConnectException.class, e -> retryBeforeEffect("unreachable"));
   }
 
   @Test

@@ -45,6 +45,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the proxy with the JDK's client. The module client-tests does so with vendors' SDKs. */
@@ -127,6 +128,7 @@ final class ProviderProxyTest {
       assertThatIllegalArgumentException().isThrownBy(() -> ProviderProxy.to(url).close());
     }
     assertThatIllegalArgumentException().isThrownBy(() -> proxy.failAfter(200));
+    assertThatIllegalArgumentException().isThrownBy(() -> proxy.mayDecline(100, "text/plain", ""));
     assertThatIllegalArgumentException().isThrownBy(() -> proxy.maxDelay(Duration.ofDays(-1)));
   }
 
@@ -173,16 +175,7 @@ final class ProviderProxyTest {
   void retryAfterATimeout_isDetected() {
     proxy.maxDelay(Duration.ofHours(1));
     assertReported(
-        job(
-            MANUAL_RESOLUTION,
-            work -> {
-              var first = HTTP.sendAsync(transfer("a").build(), BodyHandlers.ofString());
-              try {
-                return exitOf(first.get(1, TimeUnit.SECONDS));
-              } catch (TimeoutException e) {
-                return exitOf(send(transfer("a")));
-              }
-            }),
+        job(MANUAL_RESOLUTION, work -> retryingAfterATimeout(transfer("a"))),
         Mistake.CLIENT_REPEATED.symptom());
   }
 
@@ -207,13 +200,92 @@ final class ProviderProxyTest {
   @Tag("slow")
   void retryWithTheSameKey_passes() {
     proxy.idempotencyKey(request -> Optional.of(request.body()));
-    verify(job(PROVIDER_KEYED, work -> retrying(() -> send(transfer("k" + work.providerKey())))));
+    verify(job(PROVIDER_KEYED, work -> retryingSafely(transfer("k" + work.providerKey()))));
   }
 
   @Test
   @Tag("nightly")
   void retryOfAnIdempotentJob_passes() {
-    verify(job(IDEMPOTENT, work -> retrying(() -> send(transfer("a")))));
+    verify(job(IDEMPOTENT, work -> retryingSafely(transfer("a"))));
+  }
+
+  @Test
+  void refusedRetryReportedAsNoEffect_isDetected() {
+    assertReported(
+        job(PROVIDER_KEYED, work -> retrying(() -> send(keyed(work.providerKey())))),
+        Mistake.RETRY_HID_EFFECT.symptom(),
+        "closed without a response, and the client's retries got 429",
+        "cut off, and the client's retries got 429");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PROVIDER_KEYED", "IDEMPOTENT"})
+  @Tag("slow")
+  void severalRetriesAfterAnError_areAllRefused(ProviderSafety safety) {
+    assertReported(
+        job(safety, work -> exitOf(sendUpTo(4, work.providerKey()))),
+        Mistake.RETRY_HID_EFFECT.symptom(),
+        "503, and the client's retries got 429",
+        "408, and the client's retries got 429");
+  }
+
+  @Test
+  @Tag("slow")
+  void refusedRetryAfterATimeout_isDetected() {
+    proxy.maxDelay(Duration.ofHours(1));
+    assertReported(
+        job(PROVIDER_KEYED, work -> retryingAfterATimeout(keyed(work.providerKey()))),
+        Mistake.RETRY_HID_EFFECT.symptom());
+  }
+
+  @Test
+  @Tag("slow")
+  void clientThatRetriesUntilItSucceeds_passes() {
+    verify(job(PROVIDER_KEYED, work -> exitOf(sendUpTo(Integer.MAX_VALUE, work.providerKey()))));
+  }
+
+  /** An SDK throws this only for an error in its provider's format. */
+  private static final class ApiException extends Exception {
+    private static final long serialVersionUID = 1L;
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  @Tag("slow")
+  void serverErrorMappedToADecline_isDetectedWithTheProvidersBody(int tries) {
+    proxy.errorBody("text/plain", status -> "error " + status);
+    var job =
+        job(
+                PROVIDER_KEYED,
+                work -> {
+                  var response = sendUpTo(tries, work.providerKey());
+                  if (response.body().equals("error 500")) {
+                    throw new ApiException();
+                  }
+                  return response.statusCode() == 200
+                      ? succeeded("paid")
+                      : WorkExit.ambiguous("error");
+                })
+            .ifThrown(ApiException.class, e -> WorkExit.rejected("declined"));
+    assertReported(job, "reported no effect", "FAILED (declined). The provider applied 1 effect");
+  }
+
+  @Test
+  void plannedError_hasTheProvidersBody() throws Exception {
+    proxy.errorBody("text/xml", status -> "<error>" + status + " €</error>").failAfter(502);
+    var response = send(transfer("a"));
+    assertThat(response.body()).isEqualTo("<error>502 €</error>");
+    assertThat(response.headers().firstValue("Content-Type")).contains("text/xml");
+  }
+
+  @Test
+  @Tag("slow")
+  void declineReportedAsASuccess_isDetected() {
+    proxy.mayDecline(402, "text/plain", "no funds").mayDecline(200, "text/plain", "false");
+    var job = job(MANUAL_RESOLUTION, work -> exitOf(send(transfer("a"))));
+    assertThatThrownBy(() -> verify(job))
+        .hasMessageContainingAll(Mistake.DECLINE_AS_SUCCESS.symptom(), "decline 2")
+        .hasMessageNotContaining("decline 1");
   }
 
   @Test
@@ -317,6 +389,27 @@ final class ProviderProxyTest {
     } catch (IOException e) {
       return exitOf(call.call());
     }
+  }
+
+  private static WorkExit<String> retryingSafely(HttpRequest.Builder request) throws Exception {
+    WorkExit<String> exit = retrying(() -> send(request));
+    return exit instanceof WorkExit.Succeeded<?> ? exit : WorkExit.ambiguous("error");
+  }
+
+  private static WorkExit<String> retryingAfterATimeout(HttpRequest.Builder request)
+      throws Exception {
+    var first = HTTP.sendAsync(request.build(), BodyHandlers.ofString());
+    try {
+      return exitOf(first.get(1, TimeUnit.SECONDS));
+    } catch (TimeoutException e) {
+      return exitOf(send(request));
+    }
+  }
+
+  /** Repeats a request after any error status, and returns the last response. */
+  private HttpResponse<String> sendUpTo(int tries, UUID key) throws Exception {
+    HttpResponse<String> response = send(keyed(key));
+    return response.statusCode() == 200 || tries == 1 ? response : sendUpTo(tries - 1, key);
   }
 
   private static WorkExit<String> exitOf(HttpResponse<String> response) {

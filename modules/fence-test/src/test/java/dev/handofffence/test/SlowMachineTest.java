@@ -126,6 +126,7 @@ final class SlowMachineTest {
   private void verify(WorkDefinition<String, String> executor, String query, Duration pause) {
     TestWorker.on(queue, pausing(DataSource.class, database, query, pause))
         .register(executor)
+        .allowUnlockedAuthorization(executor.contract())
         .verifyFailureModes(executor.contract().request("order-1", "1999"), bank);
   }
 

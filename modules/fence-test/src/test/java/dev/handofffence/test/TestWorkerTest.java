@@ -126,6 +126,7 @@ final class TestWorkerTest {
   @Test
   @Tag("slow")
   void failureModes_canBeVerifiedDespiteARateLimit() {
+    worker.allowUnlockedAuthorization(CONTRACT);
     worker.verifyFailureModes(registerRateLimitedExecutor().request("mail-1", "hello"), provider);
   }
 
@@ -141,6 +142,23 @@ final class TestWorkerTest {
     assertThat(worker.enqueued(limited))
         .filteredOn(work -> work.state() == WorkState.SUCCEEDED)
         .hasSize(4);
+  }
+
+  @Test
+  void runDue_alsoRunsTheJobsThatCallbacksEnqueue() {
+    worker.register(
+        new SendMail(provider)
+            .definition()
+            .onCompletion(
+                (tx, work) -> {
+                  if (work.key().length() < 4) {
+                    queue
+                        .in(tx.configuration())
+                        .enqueue(CONTRACT.request(work.key() + "+", "hello"));
+                  }
+                }));
+    worker.run(CONTRACT.request("+", "hello"));
+    assertThat(provider.effects()).hasSize(4);
   }
 
   @Test

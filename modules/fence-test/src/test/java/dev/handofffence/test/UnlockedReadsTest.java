@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -113,19 +114,98 @@ final class UnlockedReadsTest {
     }
   }
 
-  private List<String> reportedFor(String sql) {
-    return reportedFor(
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "select 1",
+        "select from durable.work_status",
+        "select from orders",
+        "create temporary table scratch on commit drop as select 1",
+        "savepoint s; select from customer for share; rollback to s"
+      })
+  void approvalWithoutAnyLock_isReported(String sql) {
+    worker.allowUnlockedReads("orders");
+    assertThat(reportOf(running(sql))).contains(Mistake.NO_LOCK.symptom());
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "select from customer for share",
+        "select from mandate for update",
+        "update customer set may_charge = true where id = 4711",
+        "insert into ledger default values",
+        "lock table customer in share mode",
+        "select pg_advisory_xact_lock(4711)",
+        "select pg_advisory_xact_lock_shared(47, 11)"
+      })
+  void lockOrWrite_countsAsALock(String sql) {
+    assertThat(reportOf(running(sql))).doesNotContain("is not safe");
+  }
+
+  @Test
+  void approvalFromACacheOrAnotherConnection_needsAnExemption(DSLContext db) {
+    var step = WorkDefinition.of(CONTRACT);
+    WorkExit<String> done = failedWithoutEffect("done");
+    List<WorkDefinition<String, String>> jobs =
+        List.of(
+            step.authorize((tx, work) -> true).send(work -> done),
+            step.authorize((tx, work) -> db.fetch("select id from customer for share").isNotEmpty())
+                .send(work -> done),
+            step.execute(work -> work.handOffWith(tx -> Optional.of(1)).thenSend(key -> done)),
+            step.execute(
+                work -> {
+                  db.transaction(
+                      outer ->
+                          work.fence()
+                              .execute(outer, (tx, token) -> true, work.cancellation())
+                              .orElseThrow());
+                  return done;
+                }));
+    worker.allowUnlockedAuthorization(ChargeCard.CONTRACT);
+    jobs.forEach(job -> assertThat(reportOf(job)).contains(Mistake.NO_LOCK.symptom()));
+
+    worker.allowUnlockedAuthorization(CONTRACT);
+    jobs.forEach(job -> assertThat(reportOf(job)).doesNotContain("is not safe"));
+    assertThat(reportedFor("select from customer")).containsExactly("public.customer");
+  }
+
+  @Test
+  void alwaysAuthorized_needsNoExemption() {
+    var job =
         WorkDefinition.of(CONTRACT)
-            .authorize(
-                (tx, work) -> {
-                  tx.execute(sql);
-                  return true;
-                })
-            .send(work -> failedWithoutEffect("done")));
+            .alwaysAuthorized()
+            .send(work -> failedWithoutEffect("done"))
+            .reference(id -> id)
+            .wrap(executor -> executor::execute);
+    assertThat(reportOf(job)).doesNotContain("is not safe");
+  }
+
+  private List<String> reportedFor(String sql) {
+    return reportedFor(running(sql));
+  }
+
+  private List<String> reportedFor(WorkDefinition<String, String> definition) {
+    return REPORTED
+        .matcher(reportOf(definition))
+        .results()
+        .map(match -> match.group(1))
+        .distinct()
+        .toList();
+  }
+
+  private static WorkDefinition<String, String> running(String sql) {
+    return WorkDefinition.of(CONTRACT)
+        .authorize(
+            (tx, work) -> {
+              tx.execute(sql);
+              return true;
+            })
+        .send(work -> failedWithoutEffect("done"));
   }
 
   /** The jobs fail after their handoff, which ends the verification after its first scenario. */
-  private List<String> reportedFor(WorkDefinition<String, String> definition) {
+  private String reportOf(WorkDefinition<String, String> definition) {
     worker.register(definition);
     Throwable report =
         catchThrowable(
@@ -133,11 +213,6 @@ final class UnlockedReadsTest {
                 worker.verifyFailureModes(
                     CONTRACT.request("order-1", "a card"), FakeProvider.unkeyed(() -> "")));
     assertThat(report).hasMessageContaining("FAILED (done)");
-    return REPORTED
-        .matcher(normalizeWhitespace(report.toString()))
-        .results()
-        .map(match -> match.group(1))
-        .distinct()
-        .toList();
+    return normalizeWhitespace(report.toString());
   }
 }

@@ -4,13 +4,14 @@ import java.util.List;
 import java.util.Set;
 import org.jooq.DSLContext;
 
-/** Finds the application's tables that a transaction has read without locking the rows. */
-final class UnlockedReadsSql {
+/** Finds out from a transaction's locks how it has used the application's tables. */
+final class LocksSql {
 
-  private UnlockedReadsSql() {}
+  private LocksSql() {}
 
   /**
-   * Returns the qualified names of the tables, except the exempt ones.
+   * Returns the qualified names of the tables that were read without locking the rows, except the
+   * exempt ones.
    *
    * <p>A plain read takes ACCESS SHARE on its table, whereas a locking read takes ROW SHARE and a
    * write ROW EXCLUSIVE (PostgreSQL manual, "Table-Level Locks"). A stronger lock on the same table
@@ -18,7 +19,7 @@ final class UnlockedReadsSql {
    * Partitions are reported as their root, whose own lock is ignored because writes can take it
    * too.
    */
-  static List<String> tables(DSLContext tx, Set<String> exempt) {
+  static List<String> unlockedReads(DSLContext tx, Set<String> exempt) {
     return tx
         .fetch(
             """
@@ -37,5 +38,26 @@ final class UnlockedReadsSql {
         .map(row -> row.get(0, String.class))
         .filter(table -> !exempt.contains(table))
         .toList();
+  }
+
+  /** Returns whether the transaction has locked or written any of the application's tables. */
+  static boolean hasLockedATable(DSLContext tx) {
+    return tx.fetch(
+            """
+            select 1 from pg_catalog.pg_locks l
+            join pg_catalog.pg_class c on c.oid = l.relation
+            join pg_catalog.pg_namespace n on n.oid = c.relnamespace
+            where l.pid = pg_backend_pid() and l.locktype = 'relation' and l.mode <> 'AccessShareLock'
+              and c.relkind in ('r', 'p', 'f') and c.relpersistence <> 't'
+              and n.nspname not in ('durable', 'pg_catalog', 'information_schema')
+            """)
+        .isNotEmpty();
+  }
+
+  /** Counts the session's advisory locks, including those of the library. */
+  static int advisoryLocks(DSLContext tx) {
+    return tx.fetch(
+            "select 1 from pg_catalog.pg_locks where pid = pg_backend_pid() and locktype = 'advisory'")
+        .size();
   }
 }
