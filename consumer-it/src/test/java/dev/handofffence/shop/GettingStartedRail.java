@@ -66,7 +66,7 @@ class GettingStartedRail {
                   text.replace("0.1.0-SNAPSHOT", System.getProperty("fence.rail.version"))
                       .replace("localhost/shop", "localhost:" + port(server) + "/shop")
                       .replace("localhost:8080", "localhost:" + httpPort));
-      assertThat(page.writeFiles()).hasSize(3);
+      assertThat(page.writeFiles()).hasSize(4);
 
       Path output = folder.resolve("output.txt");
       Process shop =

@@ -2,6 +2,7 @@ package dev.handofffence.spring;
 
 import dev.handofffence.Encryption;
 import dev.handofffence.ErrorRedactor;
+import dev.handofffence.FenceException;
 import dev.handofffence.Schedule;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkListener;
@@ -16,6 +17,8 @@ import java.util.List;
 import java.util.Optional;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -57,6 +60,8 @@ import org.springframework.util.function.SingletonSupplier;
 @ConditionalOnProperty(name = "fence.enabled", matchIfMissing = true)
 @EnableConfigurationProperties(FenceProperties.class)
 class FenceAutoConfiguration {
+
+  private static final Logger LOG = LoggerFactory.getLogger(FenceAutoConfiguration.class);
 
   @Bean
   static OpenTransactions fenceOpenTransactions() {
@@ -149,7 +154,7 @@ class FenceAutoConfiguration {
     // Report a missing transaction manager at startup instead of at the first handoff.
     TransactionManagers.of(fenceDatabase.source(), managers);
     Worker.Builder worker =
-        Worker.builder(queue)
+        workerOn(queue)
             .register(definitions.toArray(new WorkDefinition<?, ?>[0]))
             .schedule(schedules.stream().toArray(Schedule[]::new));
     properties
@@ -164,6 +169,32 @@ class FenceAutoConfiguration {
         .ifPresent(worker::dispatcher);
     customizers.orderedStream().forEach(customizer -> customizer.customize(worker));
     return new ManagedWorker(worker, readiness);
+  }
+
+  private static Worker.Builder workerOn(WorkQueue queue) {
+    try {
+      return Worker.builder(queue);
+    } catch (FenceException e) {
+      throw SetupException.ofWorker(e);
+    }
+  }
+
+  @Bean
+  SmartInitializingSingleton fenceWorkerCheck(
+      FenceProperties properties, ObjectProvider<Worker> workers) {
+    return () -> {
+      if (workers.stream().findAny().isPresent()) {
+        return;
+      }
+      if (properties.worker().enabled()) {
+        LOG.warn(
+            "This application starts no worker, because it has no WorkDefinition bean. Declare each"
+                + " definition as a @Bean in a scanned @Configuration class, or set"
+                + " fence.worker.enabled=false if another application runs the jobs.");
+      } else {
+        LOG.info("This application starts no worker, because fence.worker.enabled is false.");
+      }
+    };
   }
 
   /** Needs the operator role's password, unless one database role is used for everything. */

@@ -22,7 +22,7 @@ final class FenceFailureAnalyzer implements FailureAnalyzer {
 
   private static @Nullable FailureAnalysis analysisOf(Throwable cause) {
     if (cause instanceof SetupException setup) {
-      return new FailureAnalysis(setup.getMessage(), setup.fix(), setup);
+      return new FailureAnalysis(setup.problem(), setup.fix(), setup);
     } else if (cause instanceof FenceException fenceException) {
       return new FailureAnalysis(
           fenceException.getMessage(), fix(fenceException.problem()), fenceException);

@@ -1,5 +1,6 @@
 package dev.handofffence.spring;
 
+import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.worker.Worker;
 import dev.handofffence.worker.WorkerHealth;
@@ -78,7 +79,11 @@ final class ManagedWorker implements Worker, SmartLifecycle {
   private synchronized void startWorker() {
     if (isWanted) {
       isWanted = false;
-      worker = builder.start();
+      try {
+        worker = builder.start();
+      } catch (FenceException e) {
+        throw e.problem() == Problem.INVALID_REQUEST ? SetupException.ofWorker(e) : e;
+      }
     }
   }
 

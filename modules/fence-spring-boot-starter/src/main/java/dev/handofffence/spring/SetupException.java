@@ -1,18 +1,41 @@
 package dev.handofffence.spring;
 
+import dev.handofffence.FenceException;
 import java.io.Serial;
+import org.jspecify.annotations.Nullable;
 
 /** A configuration error with a suggested fix. */
 final class SetupException extends IllegalStateException {
 
   @Serial private static final long serialVersionUID = 1L;
 
+  /** What is wrong. */
+  private final String problem;
+
   /** The suggested fix. */
   private final String fix;
 
   SetupException(String problem, String fix) {
-    super(problem);
+    this(problem, fix, null);
+  }
+
+  /** The message includes the fix, because a failed test shows only the exception. */
+  private SetupException(String problem, String fix, @Nullable Throwable cause) {
+    super(problem + " " + fix, cause);
+    this.problem = problem;
     this.fix = fix;
+  }
+
+  /** Explains a worker's refusal of its queue or pool, which a test may have replaced. */
+  static SetupException ofWorker(FenceException refusal) {
+    return new SetupException(
+        "The worker cannot start: " + refusal.getMessage() + ".",
+        "Correct this, or set fence.worker.enabled=false if no jobs need to run, as in a test with a mocked queue or a small pool.",
+        refusal);
+  }
+
+  String problem() {
+    return problem;
   }
 
   String fix() {

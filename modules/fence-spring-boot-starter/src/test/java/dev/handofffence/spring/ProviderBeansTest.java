@@ -127,8 +127,7 @@ class ProviderBeansTest {
             MailAutoConfiguration.class)) {
       assertThat(context.getBeansOfType(StripeAccount.class)).hasSize(1);
       assertThat(context.getBean(FenceProperties.class).toString()).doesNotContain("sk_test_1");
-      assertThatThrownBy(() -> context.getBean(MailServer.class))
-          .hasRootCauseInstanceOf(SetupException.class);
+      assertThat(context.getBean(MailServer.class)).isNotNull();
     }
   }
 

@@ -24,10 +24,16 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.platform.engine.discovery.DiscoverySelectors;
+import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
+import org.junit.platform.launcher.core.LauncherFactory;
+import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -59,9 +65,9 @@ class SpringPageTest {
   @Test
   @Tag("slow")
   void tutorial_chargesACard(@TempDir Path folder) throws Exception {
-    assertThat(extractFiles("spring.md", folder)).isEqualTo(3);
+    assertThat(extractFiles("spring.md", folder)).isEqualTo(4);
     Path classes = Files.createDirectory(folder.resolve("classes"));
-    compile(folder.resolve("src/main/java/shop/Shop.java"), classes);
+    compile(classes, folder.resolve("src/main/java/shop/Shop.java"));
 
     PrintStream originalOut = System.out;
     ByteArrayOutputStream printed = new ByteArrayOutputStream();
@@ -88,9 +94,45 @@ class SpringPageTest {
   }
 
   @Test
+  @Tag("slow")
+  void tutorialsTest_passes(@TempDir Path folder) throws Exception {
+    extractFiles("spring.md", folder);
+    Path classes = folder.resolve("src/main/resources");
+    Path test = folder.resolve("src/test/java/shop/ShopTest.java");
+    String settings =
+        Stream.of(TestDatabase.empty().settings("--spring.flyway.enabled=false"))
+            .map(argument -> argument.substring("--".length()))
+            .collect(Collectors.joining("\", \""));
+    Files.writeString(
+        test,
+        Files.readString(test)
+            .replace("spring.datasource.url=jdbc:postgresql://localhost/shop_test", settings)
+            .replace(
+                "@SpringBootTest",
+                "@org.springframework.test.annotation.DirtiesContext @SpringBootTest"));
+    compile(classes, folder.resolve("src/main/java/shop/Shop.java"), test);
+
+    var results = new SummaryGeneratingListener();
+    Thread thread = Thread.currentThread();
+    ClassLoader originalLoader = thread.getContextClassLoader();
+    try (var loader = new URLClassLoader(new URL[] {classes.toUri().toURL()}, originalLoader)) {
+      thread.setContextClassLoader(loader);
+      var selector = DiscoverySelectors.selectClass(loader.loadClass("shop.ShopTest"));
+      LauncherFactory.create()
+          .execute(LauncherDiscoveryRequestBuilder.request().selectors(selector).build(), results);
+    } finally {
+      thread.setContextClassLoader(originalLoader);
+    }
+    assertThat(results.getSummary().getFailures())
+        .extracting(each -> each.getException())
+        .isEmpty();
+    assertThat(results.getSummary().getTestsSucceededCount()).isEqualTo(2);
+  }
+
+  @Test
   void consoleBean_compiles(@TempDir Path folder) throws IOException {
     extractFiles("console.md", folder);
-    compile(folder.resolve("ConsoleAccess.java"), folder);
+    compile(folder, folder.resolve("ConsoleAccess.java"));
   }
 
   @EnableAutoConfiguration
@@ -120,7 +162,7 @@ class SpringPageTest {
   @Tag("slow")
   void consoleBehindAProxy_acceptsBearerTokens(@TempDir Path folder) throws Exception {
     extractFiles("console.md", folder);
-    compile(folder.resolve("ConsoleSecurity.java"), folder);
+    compile(folder, folder.resolve("ConsoleSecurity.java"));
     URL[] classes = {folder.toUri().toURL()};
     try (var loader = new URLClassLoader(classes, getClass().getClassLoader());
         var application =
@@ -220,8 +262,12 @@ class SpringPageTest {
     return files;
   }
 
-  private static void compile(Path source, Path classes) {
-    String[] arguments = {"-proc:none", "-nowarn", "-d", classes.toString(), source.toString()};
+  private static void compile(Path classes, Path... sources) {
+    String[] arguments =
+        Stream.concat(
+                Stream.of("-proc:none", "-nowarn", "-d", classes.toString()),
+                Stream.of(sources).map(Path::toString))
+            .toArray(String[]::new);
     assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments)).isZero();
   }
 
