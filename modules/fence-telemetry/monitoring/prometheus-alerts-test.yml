@@ -112,7 +112,7 @@ tests:
       - expr: *firing
         eval_time: 3h
         exp_samples: []
-  - name: FenceProviderErrors fires
+  - name: FenceAttemptsFailing fires
     interval: 1m
     input_series:
       - *healthy
@@ -121,8 +121,8 @@ tests:
     promql_expr_test:
       - expr: *firing
         eval_time: 20m
-        exp_samples: [{labels: '{alertname="FenceProviderErrors"}', value: 1}]
-  - name: Jobs that recover by themselves raise only FenceProviderErrors
+        exp_samples: [{labels: '{alertname="FenceAttemptsFailing"}', value: 1}]
+  - name: Jobs that recover by themselves raise only FenceAttemptsFailing
     interval: 1m
     input_series:
       - *healthy
@@ -132,8 +132,8 @@ tests:
     promql_expr_test:
       - expr: *firing
         eval_time: 20m
-        exp_samples: [{labels: '{alertname="FenceProviderErrors"}', value: 1}]
-  - name: FenceProviderErrors is silent
+        exp_samples: [{labels: '{alertname="FenceAttemptsFailing"}', value: 1}]
+  - name: FenceAttemptsFailing is silent
     interval: 1m
     input_series:
       - *healthy
@@ -144,22 +144,22 @@ tests:
       - expr: *firing
         eval_time: 20m
         exp_samples: []
-  - name: FenceCircuitOpen fires
+  - name: FenceAttemptsFailing fires for an open circuit
     interval: 1m
     input_series:
       - *healthy
       - *fresh
-      - {series: 'fence_provider_blocked{provider="stripe",reason="circuit_open"}', values: '1x30'}
+      - {series: 'fence_provider_blocked{contract="charge",provider="stripe",reason="circuit_open"}', values: '1x30'}
     promql_expr_test:
       - expr: *firing
         eval_time: 20m
-        exp_samples: [{labels: '{alertname="FenceCircuitOpen"}', value: 1}]
-  - name: FenceCircuitOpen is silent
+        exp_samples: [{labels: '{alertname="FenceAttemptsFailing"}', value: 1}]
+  - name: FenceAttemptsFailing is silent for a rate limit
     interval: 1m
     input_series:
       - *healthy
       - *fresh
-      - {series: 'fence_provider_blocked{provider="stripe",reason="rate_limit"}', values: '1x30'}
+      - {series: 'fence_provider_blocked{contract="charge",provider="stripe",reason="rate_limit"}', values: '1x30'}
     promql_expr_test:
       - expr: *firing
         eval_time: 20m
@@ -582,3 +582,61 @@ tests:
       - expr: *firing
         eval_time: 4m
         exp_samples: []
+  - name: An outage pages once, although its codes change and its circuit holds jobs back
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_work_retrying{contract="charge",code="http_503",effect="unknown"}', values: '9x5 0x1 9x3 stale'}
+      - {series: 'fence_work_checking{contract="charge",code="no_response",effect="unknown"}', values: '_x8 9x7 stale'}
+      - {series: 'fence_provider_blocked{contract="charge",provider="bank",reason="circuit_open"}', values: '1x20 0 1x8 stale'}
+      - {series: 'fence_queue_lag_seconds{contract="charge"}', values: '0+60x32 stale'}
+      - {series: 'fence_attempts_total{contract="charge",outcome="retried"}', values: '0+60x30'}
+    promql_expr_test:
+      # Counts how often each page has begun.
+      - expr: &pages |
+          sum by (alertname, contract) (count_over_time((ALERTS{alertstate="firing",severity="page"} unless ALERTS offset 1m)[2h:1m]))
+        eval_time: 1h
+        exp_samples: [{labels: '{alertname="FenceAttemptsFailing",contract="charge"}', value: 1}]
+      - expr: *firing
+        eval_time: 37m
+        exp_samples: []
+  - name: A bad release pages once per contract, and hides nothing of another contract
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_work_retrying{contract="charge",code="payload_undecodable",effect="no"}', values: '40x40 stale'}
+      - {series: 'fence_calls_failing{contract="charge",source="callback"}', values: '2x54 stale'}
+      - {series: 'fence_calls_failing{contract="refund",source="callback"}', values: '2x54 stale'}
+      - {series: 'fence_queue_lag_seconds{contract="ship"}', values: '0+60x40 stale'}
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 1h
+        exp_samples:
+          - {labels: '{alertname="FenceAttemptsFailing",contract="charge"}', value: 1}
+          - {labels: '{alertname="FenceCallbacksFailing",contract="refund"}', value: 1}
+          - {labels: '{alertname="FenceWorkOverdue",contract="ship"}', value: 1}
+  - name: FenceCallbacksFailing fires if the callbacks still fail after the attempts have recovered
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_work_retrying{contract="charge",code="http_503",effect="no"}', values: '40x20 stale'}
+      - {series: 'fence_calls_failing{contract="charge",source="callback"}', values: '2x60'}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 37m
+        exp_samples: [{labels: '{alertname="FenceCallbacksFailing"}', value: 1}]
+  - name: Conflicts of several kinds share a page, and a failure rate alone does not page
+    interval: 1m
+    input_series:
+      - *healthy
+      - *fresh
+      - {series: 'fence_work_conflicts{contract="charge",kind="duplicate_effect"}', values: '1x30'}
+      - {series: 'fence_work_conflicts{contract="charge",kind="unexpected_effect"}', values: '_x10 1x20'}
+      - {series: 'fence_attempts_total{contract="charge",outcome="retried"}', values: '0+1x30'}
+    promql_expr_test:
+      - expr: *pages
+        eval_time: 30m
+        exp_samples: [{labels: '{alertname="FenceWorkConflict",contract="charge"}', value: 1}]

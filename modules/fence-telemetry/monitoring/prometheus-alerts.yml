@@ -1,4 +1,4 @@
-# Prometheus alert rules. Load this file with rule_files and adjust the thresholds to your service level objectives.
+# Alert rules for Prometheus 2.42 or newer. Load this file with rule_files and adjust the thresholds to your service level objectives.
 # Every instance reports the same store-wide gauges, so aggregate them with max, not sum.
 # prometheus-alerts-test.yml has a firing and a silent case for each rule; run it with promtool test rules.
 # increase() misses a counter that first appears at 1, so rules for rare events also match new series.
@@ -21,25 +21,21 @@ groups:
         annotations:
           summary: "The store-wide gauges are stale or missing"
           description: "The alerts on lag, conflicts and failovers cannot be trusted. Check the log of dev.handofffence.metrics."
-      - alert: FenceProviderErrors
+      - alert: FenceAttemptsFailing
+        # The one page of a contract during an outage or a bad release. It has no label for the code, which can change during an incident.
+        # The rules for its consequences are silent while it fires, so they must come after it in this group.
         expr: |
-          sum by (contract, code) (
+          sum by (contract) (
             max by (__name__, contract, code, effect) ({__name__=~"fence_work_retrying|fence_work_checking"})
           ) > 5
-        for: 30s
+            or max by (contract) (fence_provider_blocked{reason="circuit_open"}) > 0
+        for: 2m
+        keep_firing_for: 5m # the gauges drop while the retries or a probe are running
         labels:
           severity: page
         annotations:
-          summary: "{{ $value }} {{ $labels.contract }} jobs are recovering from {{ $labels.code }}"
-          description: "The provider is failing or unreachable. The jobs are retried or looked up automatically, and need no decision."
-      - alert: FenceCircuitOpen
-        expr: max by (provider) (fence_provider_blocked{reason="circuit_open"}) > 0
-        for: 1m
-        labels:
-          severity: page
-        annotations:
-          summary: "The circuit breaker of {{ $labels.provider }} is open"
-          description: "Jobs wait until a probe succeeds (fence flow status). If a provider without idempotency keys may be queueing requests, pause its jobs."
+          summary: "Attempts of {{ $labels.contract }} keep failing"
+          description: "Run fence stats to see whether the cause is in the application or at the provider, and follow Failing attempts in docs/operations.md."
       - alert: FencePaused
         expr: max by (target) (fence_pauses) > 0
         for: 4h
@@ -51,8 +47,10 @@ groups:
       - alert: FenceWorkOverdue
         # While anything is paused, only the jobs that are not paused count.
         expr: |
-          max by (contract) (fence_queue_lag_seconds unless on () fence_pauses > 0) > 300
-            or max by (contract) (fence_queue_unpaused_lag_seconds) > 300
+          (
+            max by (contract) (fence_queue_lag_seconds unless on () fence_pauses > 0) > 300
+              or max by (contract) (fence_queue_unpaused_lag_seconds) > 300
+          ) unless on (contract) ALERTS{alertname="FenceAttemptsFailing",alertstate="firing"}
         for: 1m
         labels:
           severity: page
@@ -85,11 +83,11 @@ groups:
           summary: "Jobs of {{ $labels.contract }} are waiting for a worker that may still send"
           description: "Run fence work show to see the worker, and stop it if it is stuck. If it no longer exists, run fence workers disconnect."
       - alert: FenceWorkConflict
-        expr: max by (contract, kind) (fence_work_conflicts) > 0
+        expr: sum by (contract) (max by (contract, kind) (fence_work_conflicts)) > 0
         labels:
           severity: page
         annotations:
-          summary: "{{ $value }} outcomes of {{ $labels.contract }} contradict the record: {{ $labels.kind }}"
+          summary: "{{ $value }} outcomes of {{ $labels.contract }} contradict the record"
           description: "Run fence conflicts list and check the provider. Resolve each job whose effect is unknown, and acknowledge the other conflicts."
       - alert: FenceWorkerUnhealthy
         expr: fence_worker_healthy < 1
@@ -119,9 +117,10 @@ groups:
         expr: |
           sum by (contract) (rate(fence_attempts_total{outcome=~"retried|suspended|unknown"}[5m]))
             / sum by (contract) (rate(fence_attempts_total[5m])) > 0.5
+            unless on (contract) ALERTS{alertname="FenceAttemptsFailing",alertstate="firing"}
         for: 5m
         labels:
-          severity: page
+          severity: ticket
         annotations:
           summary: "More than half of {{ $labels.contract }} attempts are failing"
           description: "Group fence_attempts_total by code to find the cause."
@@ -183,10 +182,12 @@ groups:
           summary: "A database failover lost no request, but may have lost enqueues or cancellations"
           description: "Jobs continue. Run fence failover show and follow docs/recovery.md."
       - alert: FenceCallbacksFailing
-        expr: max by (contract) (fence_calls_failing{source="callback"}) > 0
+        expr: |
+          max by (contract) (fence_calls_failing{source="callback"}) > 0
+            unless on (contract) ALERTS{alertname="FenceAttemptsFailing",alertstate="firing"}
         for: 10m
         labels:
-          severity: ticket
+          severity: page
         annotations:
           summary: "Completion callbacks of {{ $labels.contract }} are failing"
           description: "Find the cause with fence calls list and fence work errors. After fixing it, run fence calls retry."

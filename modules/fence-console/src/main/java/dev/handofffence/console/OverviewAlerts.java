@@ -73,7 +73,7 @@ final class OverviewAlerts {
                 add(
                     "bad",
                     Html.of(
-                        "The provider <b>{}</b> is failing. Its circuit breaker holds jobs back until a probe succeeds.",
+                        "Requests to <b>{}</b> are failing. Its circuit breaker holds jobs back until a probe succeeds.",
                         name),
                     "/providers",
                     "Show providers"));
@@ -81,7 +81,7 @@ final class OverviewAlerts {
 
   /**
    * Adds alerts for groups of jobs that are retrying or checking with the same code, which suggests
-   * a provider outage.
+   * an outage or a bad release.
    */
   private void addOutages(WorkStatistics statistics) {
     statistics.unfinished().stream()

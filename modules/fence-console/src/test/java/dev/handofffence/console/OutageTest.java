@@ -73,7 +73,7 @@ class OutageTest {
     assertThat(statistics().backlog()).isEqualTo(JOBS - jobs(WorkStatus.SUCCEEDED).size());
     assertThat(page("/"))
         .contains(
-            "The provider <b>ship-parcel</b> is failing", "http_503", "<b>0</b> Needs attention");
+            "Requests to <b>ship-parcel</b> are failing", "http_503", "<b>0</b> Needs attention");
     assertThat(page("/attention")).containsIgnoringCase("circuit breaker is open");
     assertThat(page("/work?state=queued")).contains("circuit breaker is open");
     List<WorkView> unknown = operator.list(WorkFilter.all().effect(Effect.UNKNOWN), JOBS);

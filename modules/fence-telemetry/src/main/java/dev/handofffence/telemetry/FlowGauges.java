@@ -7,6 +7,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 
 /**
  * The flow control gauges: running jobs per provider, blocked providers and active pauses. A
@@ -38,14 +39,19 @@ final class FlowGauges {
         provider -> Tags.of("provider", provider.name()),
         ProviderView::running);
     blocked.set(
-        providers.stream().filter(provider -> provider.waiting().isPresent()),
-        FlowGauges::blockedTags,
-        provider -> 1);
+        providers.stream()
+            .filter(provider -> provider.waiting().isPresent())
+            .flatMap(FlowGauges::blockedTags),
+        tags -> tags,
+        tags -> 1);
     paused.set(pauses.stream(), pause -> Tags.of("target", pause.target().toString()), pause -> 1);
   }
 
-  private static Tags blockedTags(ProviderView provider) {
+  /** Returns tags for each of the provider's contracts, because alerts are raised per contract. */
+  private static Stream<Tags> blockedTags(ProviderView provider) {
     FlowWait.Reason reason = provider.waiting().orElseThrow().reason();
-    return Tags.of("provider", provider.name(), "reason", reason.name().toLowerCase(Locale.ROOT));
+    Tags tags =
+        Tags.of("provider", provider.name(), "reason", reason.name().toLowerCase(Locale.ROOT));
+    return provider.contracts().stream().map(contract -> tags.and("contract", contract));
   }
 }

@@ -63,8 +63,8 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
   public static final String PROVIDER_RUNNING = "fence.provider.running";
 
   /**
-   * Gauge: providers whose jobs are blocked by flow control, by provider and reason. A provider
-   * that is blocked in individual scopes counts once for each of those scopes.
+   * Gauge: providers whose jobs are blocked by flow control, by provider, contract and reason. A
+   * provider that is blocked in individual scopes counts once for each of those scopes.
    */
   public static final String PROVIDER_BLOCKED = "fence.provider.blocked";
 

@@ -108,7 +108,12 @@ class WorkMetricsTest {
         .update(
             List.of(
                 new StubViews.ProviderState(
-                    stripe, List.of(), Limit.none(), false, 2, Optional.of(open))),
+                    stripe,
+                    List.of("charge-card", "refund"),
+                    Limit.none(),
+                    false,
+                    2,
+                    Optional.of(open))),
             List.of(new StubViews.Pause(stripe, Instant.EPOCH, "anna", "outage")));
     metrics.watch(new StubWorker());
     metrics.onAttemptStarted(StubEvent.success());
@@ -209,6 +214,7 @@ class WorkMetricsTest {
             "fence_work_checking{code=\"http_503\",contract=\"ship\",effect=\"unknown\"} 9.0",
             "fence_queue_lag_seconds{contract=\"ship\"} 400.0",
             "fence_worker_healthy 1.0",
+            "fence_provider_blocked{contract=\"refund\",provider=\"stripe\",reason=\"circuit_open\"} 1.0",
             "fence_queue_unpaused_lag_seconds{contract=\"charge-card\"} 2.0",
             "fence_work_queued{contract=\"charge-card\"} 3.0",
             "fence_retention_age_seconds +Inf",
