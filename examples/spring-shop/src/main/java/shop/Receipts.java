@@ -1,6 +1,11 @@
 package shop;
 
+import static java.time.Duration.ofDays;
+import static java.time.Duration.ofHours;
+import static java.time.Duration.ofSeconds;
+
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.RetryPolicy;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
@@ -16,7 +21,8 @@ import org.springframework.context.annotation.Configuration;
 class Receipts {
 
   static final WorkContract<String, Void> RECEIPT =
-      MailServer.contract("send-receipt", String.class, ProviderSafety.MANUAL_RESOLUTION);
+      MailServer.contract("send-receipt", String.class, ProviderSafety.IDEMPOTENT)
+          .retryPolicy(RetryPolicy.during(ofDays(5)).backoff(ofSeconds(1), ofHours(6)));
 
   @Bean
   WorkDefinition<String, Void> sendReceipt(MailServer server) {

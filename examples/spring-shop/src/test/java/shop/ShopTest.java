@@ -245,13 +245,28 @@ class ShopTest {
   }
 
   @Test
-  void ambiguousEmail_isNotResent() {
+  void ambiguousEmail_isSentAgain() {
     mail.disconnectNext(FakeMailServer.Step.END_OF_DATA);
     pay("pm_card_visa");
+    runJobs();
     assertThat(worker.enqueued(Receipts.RECEIPT))
         .extracting(Work::state)
-        .containsExactly(WorkState.SUSPENDED);
-    assertThat(mail.messages()).hasSize(1);
+        .containsExactly(WorkState.SUCCEEDED);
+    assertThat(mail.messages()).hasSize(2);
+  }
+
+  /** The worst case of docs/mail.md. The test kit turns the jitter off. */
+  @Test
+  void serverThatNeverConfirms_getsALimitedNumberOfCopies(DataSource database) {
+    for (int i = 0; i < 100; i++) {
+      mail.disconnectNext(FakeMailServer.Step.END_OF_DATA);
+    }
+    pay("pm_card_visa");
+
+    worker.advance(Duration.ofDays(3));
+    assertThat(WorkOperator.of(database).list(WorkFilter.all().needingAttention(), 2)).hasSize(1);
+    worker.advance(Duration.ofDays(30));
+    assertThat(mail.messages()).hasSize(34);
   }
 
   private void pay(String method) {

@@ -1,17 +1,17 @@
-package dev.handofffence.test.soak;
+package dev.handofffence.testing;
 
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import javax.sql.DataSource;
-import org.jooq.DSLContext;
-import org.jooq.SQLDialect;
-import org.jooq.impl.DSL;
 
 /**
  * A clock that the database and the providers share. It runs like a real one, and can jump ahead.
  * It works by replacing the functions through which PostgreSQL tells the time.
  */
-final class SimulatedClock {
+public final class SimulatedClock {
 
   private static final String INSTALL =
       """
@@ -28,26 +28,35 @@ final class SimulatedClock {
           AS 'SELECT public.real_%1$s() + public.clock_ahead()';
       """;
 
-  private final DSLContext superuser;
+  private final DataSource superuser;
   private volatile Duration ahead = Duration.ZERO;
 
   /** Installs the clock. Sessions that are already open may keep the real time. */
-  SimulatedClock(DataSource superuser) {
-    this.superuser = DSL.using(superuser, SQLDialect.POSTGRES);
-    this.superuser.execute(
+  public SimulatedClock(DataSource superuser) {
+    this.superuser = superuser;
+    execute(
         INSTALL
             + REPLACE.formatted("clock_timestamp", "VOLATILE")
             + REPLACE.formatted("statement_timestamp", "STABLE")
             + REPLACE.formatted("now", "STABLE"));
   }
 
-  Instant now() {
+  public Instant now() {
     return Instant.now().plus(ahead);
   }
 
   /** Jumps ahead. After a failover, a jump of zero lets the new primary catch up. */
-  void advance(Duration time) {
+  public void advance(Duration time) {
     ahead = ahead.plus(time);
-    superuser.execute("UPDATE public.clock SET ahead = ?::interval", ahead.toString());
+    execute("UPDATE public.clock SET ahead = '" + ahead + "'");
+  }
+
+  private void execute(String sql) {
+    try (Connection connection = superuser.getConnection();
+        Statement statement = connection.createStatement()) {
+      statement.execute(sql);
+    } catch (SQLException e) {
+      throw new IllegalStateException("Failed to set the simulated clock", e);
+    }
   }
 }

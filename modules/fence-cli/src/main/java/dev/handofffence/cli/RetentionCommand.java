@@ -32,7 +32,7 @@ final class RetentionCommand extends StoreCommand {
       paramLabel = "TIME",
       converter = Times.DurationConverter.class,
       description =
-          "How long to keep the payload, result and history of finished jobs, such as 30d.")
+          "How long to keep the payload, result and history of finished jobs, such as 90d.")
   private Duration workTtl;
 
   @Option(

@@ -42,11 +42,16 @@ class DocumentedCommandsTest {
 
   /** Returns the arguments of the commands on one page. */
   static List<String[]> commandsOf(String page) throws IOException {
-    return COMMAND
-        .matcher(Files.readString(PAGES.resolve(page)))
-        .results()
-        .map(c -> words(c.group(1)))
-        .toList();
+    return commandsIn(Files.readString(PAGES.resolve(page)));
+  }
+
+  static List<String[]> commandsOf(String page, String heading) throws IOException {
+    String rest = Files.readString(PAGES.resolve(page)).split("# " + heading + "\n", 2)[1];
+    return commandsIn(rest.split("\n#", 2)[0]);
+  }
+
+  private static List<String[]> commandsIn(String text) {
+    return COMMAND.matcher(text).results().map(c -> words(c.group(1))).toList();
   }
 
   private static List<String> commands() throws IOException {

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.apache.hc.client5.http.impl.classic.HttpClients;
+import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManagerBuilder;
 import org.springframework.http.client.HttpComponentsClientHttpRequestFactory;
 import org.springframework.web.client.RestClient;
 
@@ -22,7 +23,14 @@ final class BankJob {
   record Transfer(String id) {}
 
   WorkDefinition<Long, String> transfer(WorkContract<Long, String> contract, String url) {
-    var http = new HttpComponentsClientHttpRequestFactory(SendChecks.build(HttpClients.custom()));
+    var pool =
+        PoolingHttpClientConnectionManagerBuilder.create()
+            .setMaxConnPerRoute(32)
+            .setMaxConnTotal(32)
+            .build();
+    var http =
+        new HttpComponentsClientHttpRequestFactory(
+            SendChecks.build(HttpClients.custom().setConnectionManager(pool)));
     RestClient bank = RestClient.builder().baseUrl(url).requestFactory(http).build();
     return WorkDefinition.of(contract)
         .alwaysAuthorized()

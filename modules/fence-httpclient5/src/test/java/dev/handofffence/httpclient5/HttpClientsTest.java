@@ -46,6 +46,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.hc.client5.http.impl.classic.HttpClients;
 import org.junit.jupiter.api.AutoClose;
@@ -375,6 +376,25 @@ class HttpClientsTest {
     worker.advance(AN_HOUR);
     assertThat(queue.find(contract, "order-1").orElseThrow().reference()).contains("tr_1");
     assertThat(bank.transfers).hasValue(1);
+  }
+
+  @Test
+  void jobOfTheGuide_hasAConnectionForEveryAttemptOfAWorker() throws Exception {
+    int concurrency = 32;
+    var contract = WorkContract.of("transfer", Long.class, String.class, RECONCILE_BEFORE_RETRY);
+    for (int i = 0; i < concurrency; i++) {
+      bank.answer(Bank.SILENCE);
+      queue.enqueueAndCommit(contract.request("order-" + i, 1999L));
+    }
+
+    try (Worker running =
+        Worker.builder(queue).register(new BankJob().transfer(contract, bank.url())).start()) {
+      boolean allAreInFlight = bank.transferred.tryAcquire(concurrency, 2, TimeUnit.MINUTES);
+      bank.closeConnections();
+
+      assertThat(running.health().concurrency()).isEqualTo(concurrency);
+      assertThat(allAreInFlight).isTrue();
+    }
   }
 
   @Test

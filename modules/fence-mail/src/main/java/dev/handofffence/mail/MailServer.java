@@ -16,7 +16,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>{@code
  * static final WorkContract<String, Void> RECEIPT =
- *     MailServer.contract("send-receipt", String.class, ProviderSafety.MANUAL_RESOLUTION);
+ *     MailServer.contract("send-receipt", String.class, ProviderSafety.IDEMPOTENT)
+ *         .retryPolicy(RetryPolicy.during(Duration.ofDays(5))
+ *             .backoff(Duration.ofSeconds(1), Duration.ofHours(6)));
  *
  * WorkDefinition.of(RECEIPT).alwaysAuthorized().sendWith(mail.message((message, work) -> {
  *   message.setFrom("shop@example.com");

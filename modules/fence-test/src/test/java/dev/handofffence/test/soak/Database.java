@@ -4,6 +4,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.Effect;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.testing.PostgresCluster;
+import dev.handofffence.testing.SimulatedClock;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
