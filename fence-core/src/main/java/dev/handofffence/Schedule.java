@@ -32,7 +32,7 @@ public sealed interface Schedule permits DefaultSchedule {
   /** The job header that contains the planned time as an ISO 8601 instant. */
   String PLANNED_TIME_HEADER = "fence.planned-time";
 
-  /** The job header that contains the period of a calendar schedule's job. */
+  /** The job header that contains the {@linkplain #period period} of a job. */
   String PERIOD_HEADER = "fence.period";
 
   /** The day that makes a {@link #monthly} schedule run on the last day of every month. */
@@ -101,6 +101,10 @@ public sealed interface Schedule permits DefaultSchedule {
   /**
    * Creates a schedule in local time.
    *
+   * <p>A run's key names the longest of month, ISO week and day in which the expression fires at
+   * most once, so a run that moves within that period is not repeated. If the expression can fire
+   * twice a day, the key names the planned time.
+   *
    * <p>If a daylight saving transition skips a planned time, the schedule fires as soon as the
    * clocks have moved forward. If a transition repeats a planned time, the schedule fires once.
    * These two rules do not apply to an expression that matches every hour of the day, such as
@@ -136,7 +140,8 @@ public sealed interface Schedule permits DefaultSchedule {
    *
    * @param work a job
    * @return a day, week or month, such as {@code 2027-01-15}, {@code 2027-W02} or {@code 2027-01};
-   *     empty if no calendar schedule enqueued the job
+   *     empty unless the job is a run of a calendar schedule, or a planned run of a cron expression
+   *     that fires at most once a day
    */
   static Optional<String> period(Work<?, ?> work) {
     return Optional.ofNullable(work.headers().get(PERIOD_HEADER));

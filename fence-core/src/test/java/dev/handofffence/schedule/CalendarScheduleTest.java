@@ -208,18 +208,87 @@ class CalendarScheduleTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "9, 10, 2101-02-01T09:00 to 2101-01-01T10:00",
-    "10, 9, 2101-01-01T10:00 to 2101-02-01T09:00"
-  })
-  void movedCronRun_isReported(int hour, int newHour, String move) {
-    queue.schedule(cron(hour));
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          0 9 1 * *       | 2101-01
+          0 9 L * *       | 2101-01
+          0 9 31,L * *    | 2101-01
+          0 9 1 1 *       | 2101-01
+          0 9 30,L 4 *    | 2101-04
+          0 9 1,15 * *    | 2100-W52
+          0 9 * * 0,7     | 2100-W52
+          0 9 * * MON     | 2101-W01
+          0 9 1,22 * *    | 2100-W52
+          0 9 1,23 * *    | 2101-01-01
+          0 9 1,L 1,12 *  | 2101-01-01
+          0 9 28,L 2 *    | 2101-02-28
+          0 9 * * SUN,MON | 2101-01-02
+          0 9,17 1 * *    | 2101-01-01T09:00
+          0,30 9 1 * *    | 2101-01-01T09:00
+          """)
+  void keyOfACronRun_namesTheLongestPeriodWithOneRun_andNoRunIsLost(
+      String expression, String firstLabel) {
+    Schedule schedule = cron(expression);
+    queue.schedule(schedule);
+    int runs = 8;
+    Instant last = START;
+    for (int i = 0; i < runs; i++) {
+      last = schedule.nextAfter(last);
+    }
+
+    travelTo(last.plusSeconds(1));
+    run();
+
+    assertThat(queue.find(contract, "billing@" + firstLabel)).isPresent();
+    assertThat(charges).hasSize(runs);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1 * *, false", "1 * *, true", "1 1 *, true", "* * SAT, true", "* * *, false"})
+  void cronRunThatMovesWithinItsPeriod_isNotRepeated(String days, boolean isRecreated) {
+    queue.schedule(cron("0 9 " + days));
     runAt("2101-01-01T09:30");
-    queue.schedule(cron(hour));
+
+    if (isRecreated) {
+      queue.unschedule("billing");
+    }
+    Schedule moved = cron("0 10 " + days);
+    queue.schedule(moved);
+    runAt("2101-01-01T10:30");
+    assertThat(charges).hasSize(1);
+    assertThat(view().warning()).isEmpty();
+
+    travelTo(moved.nextAfter(Instant.parse("2101-01-01T10:30:00Z")).plusSeconds(1));
+    run();
+    assertThat(charges).hasSize(2);
+  }
+
+  @Test
+  void yearlyCronScheduleThatBecomesMonthly_skipsNoMonth() {
+    queue.schedule(cron("0 9 1 1 *"));
+    runAt("2101-01-05T00:00");
+
+    queue.schedule(monthly(1, 9, "UTC"));
+    runAt("2101-02-02T00:00");
+
+    assertThat(charges).containsExactly("2101-01", "2101-02");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "0 9 1 * *, 0 10 * * *, 2101-02 to 2101-01-01",
+    "0 10 1 * *, 0 9 1 * *, 2101-01 to 2101-02"
+  })
+  void movedCronRun_isReported(String expression, String newExpression, String move) {
+    queue.schedule(cron(expression));
+    runAt("2101-01-01T09:30");
+    queue.schedule(cron(expression));
     assertThat(view().warning()).isEmpty();
 
     try (CapturedLog log = CapturedLog.start()) {
-      queue.schedule(cron(newHour));
+      queue.schedule(cron(newExpression));
       assertThat(log.text()).contains("DUR172", move);
     }
 
@@ -455,7 +524,7 @@ class CalendarScheduleTest {
     queue.schedule(monthly(1, 9, "UTC"));
     runAt("2101-03-05T00:00");
 
-    assertThat(charges).containsExactly("none", "2101-03");
+    assertThat(charges).containsExactly("2101-02", "2101-03");
   }
 
   @Test
@@ -464,11 +533,11 @@ class CalendarScheduleTest {
     travelTo(Instant.parse("2101-01-01T09:30:00Z"));
 
     contract = Store.testContract(ProviderSafety.MANUAL_RESOLUTION);
-    queue.schedule(cron(10));
+    queue.schedule(cron("0 10 * * *"));
     runAt("2101-01-02T00:00");
 
     assertThat(charges).hasSize(2);
-    assertThat(view().warning().orElseThrow()).contains("2101-02-01T09:00 to 2101-01-01T10:00");
+    assertThat(view().warning().orElseThrow()).contains("2101-02 to 2101-01-01");
   }
 
   @Test
@@ -557,7 +626,11 @@ class CalendarScheduleTest {
   }
 
   private Schedule cron(int hour) {
-    return Schedule.cron("0 " + hour + " 1 * *", "UTC", contract.request("billing", "10 EUR"))
+    return cron("0 " + hour + " 1 * *");
+  }
+
+  private Schedule cron(String expression) {
+    return Schedule.cron(expression, "UTC", contract.request("billing", "10 EUR"))
         .catchUp(Schedule.CatchUp.ALL)
         .startingAt(START);
   }

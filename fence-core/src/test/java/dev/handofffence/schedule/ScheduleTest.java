@@ -32,7 +32,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.LocalDateTime;
+import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -157,7 +157,7 @@ class ScheduleTest {
     runNextDay();
     assertThat(
             queue
-                .find(contract, "report@" + LocalDateTime.ofInstant(next, ZoneOffset.UTC))
+                .find(contract, "report@" + LocalDate.ofInstant(next, ZoneOffset.UTC))
                 .flatMap(Schedule::plannedTime))
         .contains(next);
   }

@@ -25,6 +25,10 @@ record CalendarRule(ChronoUnit unit, int day, LocalTime time, ZoneId zone) {
       Pattern.compile("(?:daily|weekly on (\\w+)|monthly on day (\\d+)) at (.+)");
   private static final Pattern LOCAL_TIME = Pattern.compile("([\\d-]{10})T[\\d:]+");
 
+  static boolean isRule(String expression) {
+    return EXPRESSION.matcher(expression).matches();
+  }
+
   /** Returns null if the expression is not a calendar rule. */
   static @Nullable CalendarRule parse(String expression, ZoneId zone) {
     Matcher match = EXPRESSION.matcher(expression);
@@ -47,6 +51,10 @@ record CalendarRule(ChronoUnit unit, int day, LocalTime time, ZoneId zone) {
 
   /** Returns the period of another timing's run. A cron run's date is that of its own time zone. */
   CalendarPeriod periodOf(PlannedRun run) {
+    CalendarPeriod named = CalendarPeriod.parse(run.label());
+    if (named != null && (named.unit() == unit || named.unit() == ChronoUnit.DAYS)) {
+      return CalendarPeriod.containing(unit, named.firstDay());
+    }
     Matcher local = LOCAL_TIME.matcher(run.label());
     return local.matches()
         ? CalendarPeriod.containing(unit, LocalDate.parse(local.group(1)))

@@ -6,10 +6,14 @@ import java.time.DayOfWeek;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.Month;
+import java.time.YearMonth;
 import java.time.temporal.ChronoUnit;
 import java.util.BitSet;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** A cron expression in local time. Each field is the set of its matching values. */
 final class CronExpression {
@@ -21,6 +25,9 @@ final class CronExpression {
   private static final int LAST_DAY = 0;
 
   private static final int SUNDAY = 7;
+
+  /** The first of two years that include both lengths of February and a turn of the year. */
+  private static final LocalDate SAMPLE_START = LocalDate.of(2023, 1, 1);
 
   private enum Part {
     MINUTE(0, 59),
@@ -44,6 +51,7 @@ final class CronExpression {
   private final BitSet days;
   private final BitSet months;
   private final BitSet weekdays;
+  private final @Nullable ChronoUnit period;
 
   /** Parses upper-case fields that are separated by single spaces. */
   CronExpression(String text) {
@@ -71,6 +79,31 @@ final class CronExpression {
       throw invalid(
           text, "never fires; choose a day that exists in the month, or L for its last day");
     }
+    this.period = longestPeriod();
+  }
+
+  /** Returns the longest period that never has two runs, or null if a day can have several. */
+  private @Nullable ChronoUnit longestPeriod() {
+    if (minutes.cardinality() > 1 || hours.cardinality() > 1) {
+      return null;
+    }
+    List<LocalDate> dates =
+        SAMPLE_START.datesUntil(SAMPLE_START.plusYears(2)).filter(this::matches).toList();
+    if (dates.stream().map(YearMonth::from).distinct().count() == dates.size()) {
+      return ChronoUnit.MONTHS;
+    }
+    // Two dates that are less than a week apart fall into the same week in some year.
+    boolean canShareAWeek =
+        IntStream.range(1, dates.size())
+            .anyMatch(i -> dates.get(i).isBefore(dates.get(i - 1).plusWeeks(1)));
+    return canShareAWeek ? ChronoUnit.DAYS : ChronoUnit.WEEKS;
+  }
+
+  /** Returns a run's period, or its local time if the expression has no period. */
+  String label(LocalDateTime run) {
+    return period == null
+        ? run.toString()
+        : CalendarPeriod.containing(period, run.toLocalDate()).label();
   }
 
   private BitSet parse(String field, Part part) {

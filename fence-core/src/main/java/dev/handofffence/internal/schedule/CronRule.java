@@ -26,11 +26,11 @@ record CronRule(CronExpression expression, ZoneRules rules) {
         if (expression.matchesEveryHour()) {
           return PlannedRun.of(local.toInstant(offset));
         } else if (rules.getOffset(local).equals(offset)) { // first occurrence of this local time
-          return new PlannedRun(local.toInstant(offset), local.toString());
+          return new PlannedRun(local.toInstant(offset), expression.label(local));
         }
       } else if (!expression.matchesEveryHour() && local.isBefore(transition.getDateTimeAfter())) {
         // The clocks skip this local time.
-        return new PlannedRun(transition.getInstant(), local.toString());
+        return new PlannedRun(transition.getInstant(), expression.label(local));
       } else {
         // Nothing matches before the transition. Continue the search with the new offset.
         offset = transition.getOffsetAfter();

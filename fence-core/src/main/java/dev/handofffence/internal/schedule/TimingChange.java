@@ -27,8 +27,7 @@ record TimingChange(Row old, Recurrence timing, boolean changesRequest) {
   /** Runs stay the same only with the same contract and payload, and the same times or periods. */
   boolean redefinesRuns() {
     CalendarRule calendar = timing.calendarRule();
-    boolean keepsPeriods =
-        calendar != null && calendar.period(old.get(SCHEDULE.NEXT_LABEL)) != null;
+    boolean keepsPeriods = calendar != null && keptPeriod(calendar) != null;
     return changesRequest || (isChanged() && !keepsPeriods);
   }
 
@@ -38,7 +37,8 @@ record TimingChange(Row old, Recurrence timing, boolean changesRequest) {
    */
   Instant earliestSend(PlannedRun run) {
     CalendarRule calendar = timing.calendarRule();
-    CalendarPeriod period = calendar == null ? null : calendar.period(run.label());
+    CalendarPeriod period =
+        calendar == null || !wasCalendar() ? null : calendar.period(run.label());
     Instant other =
         calendar == null || period == null ? lastActiveAt() : calendar.runOf(period).at();
     return Collections.min(List.of(run.at(), other));
@@ -62,9 +62,9 @@ record TimingChange(Row old, Recurrence timing, boolean changesRequest) {
     if (!isChanged()) {
       return stored;
     } else if (calendar == null) {
-      return hasDueRun() ? stored : timing.next(now());
+      return hasDueRun() ? stored : nextRunWithoutAJob();
     }
-    CalendarPeriod period = calendar.period(stored.label());
+    CalendarPeriod period = keptPeriod(calendar);
     if (period != null && hasDueRun()) {
       return stored;
     }
@@ -81,6 +81,24 @@ record TimingChange(Row old, Recurrence timing, boolean changesRequest) {
     PlannedRun run = calendar.runOf(period);
     boolean isTooEarly = run.at().isBefore(timing.start()) && timing.start().isAfter(now());
     return isTooEarly ? new PlannedRun(timing.start(), run.label()) : run;
+  }
+
+  /** Skips a cron run that has only moved within the period of the schedule's last job. */
+  private PlannedRun nextRunWithoutAJob() {
+    PlannedRun next = timing.next(now());
+    return next.label().equals(old.get(SCHEDULE.LAST_LABEL)) ? timing.next(next.at()) : next;
+  }
+
+  /**
+   * Returns the next period of a calendar schedule whose periods keep their length, or else null.
+   * That of a cron schedule is not kept, because it can be a year away.
+   */
+  private @Nullable CalendarPeriod keptPeriod(CalendarRule calendar) {
+    return wasCalendar() ? calendar.period(old.get(SCHEDULE.NEXT_LABEL)) : null;
+  }
+
+  private boolean wasCalendar() {
+    return CalendarRule.isRule(old.get(SCHEDULE.EXPRESSION));
   }
 
   /** Describes the change if it may add or drop a run. A run that keeps its period does neither. */
@@ -102,10 +120,9 @@ record TimingChange(Row old, Recurrence timing, boolean changesRequest) {
     }
   }
 
-  private static @Nullable String describe(PlannedRun stored, PlannedRun next) {
+  private @Nullable String describe(PlannedRun stored, PlannedRun next) {
     boolean isSameRun =
-        next.label().equals(stored.label())
-            || (next.at().equals(stored.at()) && CalendarPeriod.parse(stored.label()) == null);
+        next.label().equals(stored.label()) || (next.at().equals(stored.at()) && !wasCalendar());
     return isSameRun
         ? null
         : "a change of the timing moved the next run from %s to %s"
