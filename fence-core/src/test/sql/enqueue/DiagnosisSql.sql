@@ -34,6 +34,7 @@ select
       fetch next 1 rows only
     )
   ) as existing_state,
+  (existing.effect = cast('no' as durable.effect)) as ended_without_effect,
   (request.deadline_at <= pg_catalog.clock_timestamp()) as deadline_passed
 from unnest(cast(
   :request_work_id
@@ -55,7 +56,7 @@ from unnest(cast(
   ordinality
 )
   left outer join lateral (
-    select durable.work.work_id, durable.work.fingerprint, durable.work.final_state
+    select durable.work.work_id, durable.work.fingerprint, durable.work.final_state, durable.work.effect
     from durable.work
     where (
       durable.work.scope_key = :scope_key

@@ -8,6 +8,7 @@ import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.jdbc.OwnTransaction;
 import dev.handofffence.internal.jdbc.SqlFunction;
 import dev.handofffence.internal.lifecycle.OrderingSql;
+import dev.handofffence.internal.log.FailureLog;
 import dev.handofffence.internal.sql.NamedSavepoint;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.lang.invoke.MethodHandles;
@@ -17,17 +18,22 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import javax.sql.DataSource;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /** Enqueues jobs in the caller's transaction or in a new one. Thread-safe. */
 public final class Enqueuer {
 
   public static final String OPERATION = "Enqueueing a job";
 
+  private static final Logger LOG = LoggerFactory.getLogger(Enqueuer.class);
   private static final NamedSavepoint SAVEPOINT = NamedSavepoint.of("durable_enqueue_all");
 
   private final StoreIdentity store;
   private final DataSource runtime;
   private final RequestEncoder encoder;
+  private final FailureLog warnings = new FailureLog(System::nanoTime);
 
   public Enqueuer(StoreIdentity store, DataSource runtime, int maxPayloadBytes) {
     this.store = store;
@@ -85,9 +91,24 @@ public final class Enqueuer {
         throw new FenceException(
             rejection.problem(), request + " for contract " + job.contract().name());
       }
-      enqueued.add(result.orElseThrow());
+      Enqueued accepted = result.orElseThrow();
+      if (accepted.endedWithoutEffect()) {
+        warnOfEndedJob(job.contract().name(), accepted);
+      }
+      enqueued.add(accepted);
     }
     return enqueued;
+  }
+
+  /** This is no error, because a redelivered message must neither revive its job nor fail. */
+  private void warnOfEndedJob(String contract, Enqueued existing) {
+    warnings.log(
+        LOG,
+        Level.WARN,
+        contract,
+        ("Nothing was enqueued: job %s (%s) has the same key, and has ended without an effect."
+                + " To start over, use a new key. To postpone a job, reschedule it instead of canceling it.")
+            .formatted(existing.workId(), contract));
   }
 
   /**
