@@ -236,21 +236,49 @@ select
 update durable.dispatch
 set
   lookup_until = nullif(durable.dispatch.lookup_until, cast(:counts_until as timestamp with time zone)),
+  reconcile_at = case
+    when (
+      :result = 'failed'
+      and durable.dispatch.reason = cast('awaiting_outcome' as durable.suspend_reason)
+      and durable.dispatch.due_at > pg_catalog.clock_timestamp()
+      and durable.dispatch.reconcile_at is not null
+    ) then least(
+      durable.dispatch.reconcile_at,
+      (pg_catalog.clock_timestamp() + make_interval(secs => greatest(
+        pg_catalog.date_part('epoch', durable.contract.lease_duration),
+        least(
+          pg_catalog.date_part('epoch', durable.contract.retry_maximum),
+          (pg_catalog.date_part('epoch', durable.contract.retry_initial) * pg_catalog.power(
+            cast(2E0 as double precision),
+            least(
+              cast(durable.dispatch.reconcile_count as int),
+              40
+            )
+          )),
+          cast(8.64E4 as double precision)
+        )
+      )))
+    )
+    else durable.dispatch.reconcile_at
+  end,
   looked_up_at = pg_catalog.clock_timestamp(),
   lookup_result = cast(:result as durable.lookup_result)
-from (
-  select candidate.work_id
-  from durable.dispatch as candidate
-  where (
-    candidate.scope_key = :scope_key
-    and candidate.work_id = cast(:work_id as uuid)
-    and true
-  )
-  for no key update skip locked
-) as locked
+from
+  (
+    select candidate.contract_key
+    from durable.dispatch as candidate
+    where (
+      candidate.scope_key = :scope_key
+      and candidate.work_id = cast(:work_id as uuid)
+      and true
+    )
+    for no key update skip locked
+  ) as locked,
+  durable.contract
 where (
   durable.dispatch.scope_key = :scope_key
   and durable.dispatch.work_id = cast(:work_id as uuid)
+  and durable.contract.contract_key = locked.contract_key
 );
 
 -- ReconciliationSql.FIND[0]
