@@ -24,6 +24,9 @@ final class DefaultWorkContract<P, R> implements WorkContract<P, R> {
   private static final Pattern FORMAT = Pattern.compile("[a-z0-9-]{1,50}");
   private static final Duration DAY = Duration.ofDays(1);
 
+  /** A job that keeps failing needs attention after one day, and a person needs time to act. */
+  private static final Duration DEFAULT_RETRY_BUDGET = Duration.ofDays(5);
+
   private final String name;
   private final PayloadCodec<P> payload;
   private final PayloadCodec<R> result;
@@ -34,7 +37,7 @@ final class DefaultWorkContract<P, R> implements WorkContract<P, R> {
   private static final class Options<P> {
     int version = 1;
     Map<Integer, PayloadCodec<P>> upgrades = Map.of();
-    RetryPolicy retry = RetryPolicy.during(DAY);
+    RetryPolicy retry = RetryPolicy.during(DEFAULT_RETRY_BUDGET);
     Optional<Duration> window = Optional.empty();
     Duration timeout = Duration.ofHours(1);
     Duration lease = Duration.ofSeconds(30);

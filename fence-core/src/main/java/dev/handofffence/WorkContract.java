@@ -76,7 +76,10 @@ public sealed interface WorkContract<P, R> permits DefaultWorkContract {
   WorkRequest<P, R> request(String key, P payload);
 
   /**
-   * Sets the retry policy. Default: retry for 1 day with a backoff of 1 second to 15 minutes.
+   * Sets the retry policy. Default: retry for 5 days with a backoff of 1 second to 15 minutes. A
+   * job that keeps failing needs attention after 25 claims and 24 hours, so with a shorter policy
+   * it can fail unnoticed. Use {@link WorkRequest#deadline(java.time.Instant)} if a late effect is
+   * useless.
    *
    * @param policy the retry policy
    * @return a copy with this setting
