@@ -377,6 +377,23 @@ where (
   and durable.work_state.work_id = cast(:work_id as uuid)
 );
 
+-- WorkDetailsSql.OUTCOMES
+select
+  durable.outcome.entry,
+  durable.outcome.recorded_at,
+  durable.outcome.kind,
+  durable.outcome.source,
+  durable.outcome.lease_generation,
+  durable.outcome.reference,
+  durable.outcome.code
+from durable.outcome
+where (
+  durable.outcome.scope_key = :scope_key
+  and durable.outcome.work_id = cast(:work_id as uuid)
+)
+order by durable.outcome.entry desc
+fetch next 100 rows only;
+
 -- WorkDetailsSql.PERMITS
 select
   durable.permit.lease_generation,
@@ -389,6 +406,7 @@ select
     ),
     cast(durable.permit.lease_owner as text)
   ) as worker,
+  durable.permit.report,
   durable.permit.code,
   durable.permit.reference,
   durable.permit.destination,
@@ -414,5 +432,6 @@ fetch next 100 rows only;
 
 -- WorkDetailsSql.READ[0]: ScopedSql.USE_SCOPE
 -- WorkDetailsSql.READ[1]: WorkDetailsSql.PERMITS
--- WorkDetailsSql.READ[2]: WorkDetailsSql.HISTORY
--- WorkDetailsSql.READ[3]: WorkDetailsSql.JOB
+-- WorkDetailsSql.READ[2]: WorkDetailsSql.OUTCOMES
+-- WorkDetailsSql.READ[3]: WorkDetailsSql.HISTORY
+-- WorkDetailsSql.READ[4]: WorkDetailsSql.JOB

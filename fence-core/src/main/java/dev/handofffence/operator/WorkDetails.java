@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A job with its permits and history.
+ * A job with its permits, outcomes and history.
  *
  * <p>Immutable, and compared by value. {@code toString()} omits the history, which may contain
  * personal data. Methods may be added to this interface in any release.
@@ -16,11 +16,29 @@ public interface WorkDetails {
   /** {@return the last 100 permits, oldest first} */
   List<PermitView> permits();
 
+  /**
+   * {@return the last 100 outcomes that attempts have reported and the last 100 of other sources,
+   * oldest first} A report that only repeats a known outcome is not listed. A purged job has none.
+   */
+  List<OutcomeView> outcomes();
+
   /** {@return the last 100 history entries, oldest first} */
   List<WorkHistoryEntry> history();
 
   /** {@return the provider's ID of the operation, as in {@link dev.handofffence.Work#reference}} */
   Optional<String> reference();
+
+  /**
+   * {@return how many attempts have started} Unlike {@link WorkView#attempt}, this includes those
+   * that do not count toward the retry policy, such as that of a killed worker.
+   */
+  default int attempts() {
+    return permits().stream()
+        .filter(permit -> permit.worker().isPresent())
+        .mapToInt(PermitView::attempt)
+        .max()
+        .orElse(work().attempt());
+  }
 
   /** {@return the attempt in progress, with its worker and start time; empty if there is none} */
   default Optional<PermitView> runningAttempt() {

@@ -3,6 +3,7 @@ package dev.handofffence.cli;
 import dev.handofffence.Effect;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.OutcomeView;
 import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkDetails;
@@ -175,8 +176,11 @@ final class Output {
 
   private static String resolve(WorkView work) {
     String result = work.resultFormat().equals("none") ? "" : " --result RESULT";
-    return "check the provider, then resolve with --applied, --not-applied or --rejected: "
-        + command("resolve", work, " --applied --reference REFERENCE" + result);
+    return "check the provider, then run: "
+        + command("resolve", work, " OUTCOME")
+        + " (OUTCOME is one of: --applied --reference REFERENCE"
+        + result
+        + " | --rejected CODE | --not-applied)";
   }
 
   private static String retry(WorkView work) {
@@ -185,6 +189,19 @@ final class Output {
 
   private static String command(String verb, WorkView work, String options) {
     return "fence work %s %s%s --reason \"...\"".formatted(verb, work.workId(), options);
+  }
+
+  static Rows outcomes(WorkDetails work) {
+    Rows rows = Rows.of("time", "outcome", "source", "reference", "code");
+    for (OutcomeView outcome : work.outcomes()) {
+      rows.add(
+          outcome.recordedAt(),
+          outcome.kind(),
+          outcome.source(),
+          outcome.reference(),
+          outcome.code());
+    }
+    return rows;
   }
 
   static Rows history(WorkDetails work) {

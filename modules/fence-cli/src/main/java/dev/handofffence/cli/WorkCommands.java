@@ -163,7 +163,9 @@ final class WorkCommands {
               "waiting",
               "revision",
               "next",
+              "outcomes",
               "history");
+      Rows outcomes = Output.outcomes(details);
       Rows history = Output.history(details);
       fields.add(
           work.key(),
@@ -190,7 +192,7 @@ final class WorkCommands {
           work.providerSafety(),
           work.code(),
           work.attemptCode().filter(code -> !work.code().equals(Optional.of(code))),
-          work.attempt(),
+          details.attempts(),
           work.enqueuedAt(),
           work.dueAt(),
           work.repeatUntil(),
@@ -199,10 +201,15 @@ final class WorkCommands {
           waiting.map(FlowCommands::reason),
           work.revision(),
           Output.nextStep(work),
+          asJson ? outcomes : null,
           asJson ? history : null);
       fields.printOne(out(), asJson);
       if (!asJson) {
         out().println();
+        if (!outcomes.isEmpty()) {
+          outcomes.print(out(), false);
+          out().println();
+        }
         history.print(out(), false);
         out().println();
       }

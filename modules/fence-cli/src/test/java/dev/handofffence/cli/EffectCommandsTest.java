@@ -98,11 +98,34 @@ class EffectCommandsTest {
   }
 
   @Test
-  void jobThatNeedsADecision_comesWithACompleteCommand() {
+  void jobThatNeedsADecision_comesWithACommandButNoVerdict() {
     createAmbiguousJob();
 
     assertThat(shell.fence("work", "show", "unanswered").out())
-        .contains("--applied --reference REFERENCE");
+        .containsPattern("fence work resolve \\S+ OUTCOME --reason")
+        .contains("--applied --reference REFERENCE", "--rejected CODE", "--not-applied");
+  }
+
+  @Test
+  void show_listsEachOutcomeWithItsCodeAndSource() {
+    run("debit", WorkExit.pending("de_29", Duration.ofDays(14)));
+    queue.reportOutcome(CHARGE, "de_29", Evidence.applied("paid"));
+    queue.reportOutcome(CHARGE, "de_29", Evidence.rejected("debit_not_authorized"));
+
+    assertThat(shell.fence("work", "show", "debit").out().replaceAll(" +", " "))
+        .containsSubsequence(
+            "\nnext",
+            "ACCEPTED ATTEMPT de_29",
+            "APPLIED APPLICATION de_29",
+            "REJECTED APPLICATION de_29 debit_not_authorized",
+            "handed_off");
+    assertThat(shell.fence("work", "show", "debit", "--json").out())
+        .containsIgnoringWhitespaces("\"outcome\":\"REJECTED\",\"source\":\"APPLICATION\"");
+
+    queue.reportOutcome(CHARGE, "de_29", Evidence.reversed("debit_not_authorized"));
+    assertThat(shell.fence("work", "show", "debit").out().replaceAll(" +", " "))
+        .contains("effect NO", "REVERSED APPLICATION de_29 debit_not_authorized")
+        .doesNotContain("fence work resolve");
   }
 
   @Test

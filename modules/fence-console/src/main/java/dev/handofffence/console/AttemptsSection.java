@@ -1,8 +1,8 @@
 package dev.handofffence.console;
 
+import dev.handofffence.Effect;
 import dev.handofffence.ExitExplanation;
 import dev.handofffence.operator.ErrorSource;
-import dev.handofffence.operator.PermitState;
 import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkError;
@@ -61,7 +61,7 @@ record AttemptsSection(WorkDetails details, List<WorkError> errors, boolean show
     return Html.of(
         "<div class=\"attempt\"><h3>Attempt {} {} {}</h3><dl>{}</dl>{}</div>\n",
         permit.attempt(),
-        outcome(permit.state()),
+        outcome(permit),
         permit.code().map(Labels::code),
         entries,
         errors.stream()
@@ -73,12 +73,18 @@ record AttemptsSection(WorkDetails details, List<WorkError> errors, boolean show
             .toList());
   }
 
-  private static Html outcome(PermitState state) {
-    return switch (state) {
+  private Html outcome(PermitView permit) {
+    return switch (permit.state()) {
       case ADMITTED -> Labels.status(WorkStatus.RUNNING);
       case NO_EFFECT -> Labels.badge("no", "no effect");
-      case APPLIED -> Labels.badge("succeeded", "effect happened");
-      case UNRESOLVED -> Labels.badge("unknown", "ambiguous");
+      case APPLIED ->
+          details.work().effect() == Effect.YES
+              ? Labels.badge("succeeded", "effect happened")
+              : Labels.badge("plain", "reported as applied");
+      case UNRESOLVED ->
+          OutcomesSection.wasAccepted(details, permit.leaseGeneration())
+              ? Labels.badge("pending", "accepted")
+              : Labels.badge("unknown", "ambiguous");
     };
   }
 

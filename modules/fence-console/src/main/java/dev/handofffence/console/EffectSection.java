@@ -3,6 +3,7 @@ package dev.handofffence.console;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.LookupView;
+import dev.handofffence.operator.OutcomeView;
 import dev.handofffence.operator.WorkContent;
 import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkStatus;
@@ -39,7 +40,7 @@ record EffectSection(
         Labels.capitalized(work.effect()),
         describeEffect(),
         Labels.nextStep(work),
-        Labels.status(work.status()),
+        Labels.status(work),
         details
             .runningAttempt()
             .filter(attempt -> work.status() == WorkStatus.RUNNING)
@@ -71,6 +72,13 @@ record EffectSection(
                 Layout.detail("Result", Labels.code(new String(bytes, StandardCharsets.UTF_8))));
   }
 
+  private String describeEndWithoutEffect() {
+    return details.outcomes().stream()
+            .anyMatch(outcome -> outcome.kind() == OutcomeView.Kind.REVERSED)
+        ? "The provider has reversed the operation."
+        : "The job finished without an effect.";
+  }
+
   private String describeEffect() {
     WorkState state = details.work().state();
     if (details.work().isPurged()) {
@@ -82,9 +90,7 @@ record EffectSection(
               ? "The effect is confirmed."
               : "The effect is confirmed, although the job is not marked as succeeded.";
       case NO ->
-          state.isTerminal()
-              ? "The job finished without an effect."
-              : "Not so far. The job has not finished.";
+          state.isTerminal() ? describeEndWithoutEffect() : "Not so far. The job has not finished.";
       case UNKNOWN ->
           switch (state) {
             case LEASED -> "An attempt is in progress.";

@@ -85,7 +85,7 @@ record JobsPreview(PageContext context, CommandResult dryRun) {
                     List.<Object>of(
                         Html.of("{}{}", context.link(job), Labels.scope(job.scope(), showsScopes)),
                         job.contract(),
-                        Labels.status(job.status()),
+                        Labels.status(job),
                         Labels.effect(job.effect()),
                         Html.of(
                             "{}{}",

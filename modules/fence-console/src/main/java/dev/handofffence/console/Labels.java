@@ -9,6 +9,7 @@ import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkConflict;
+import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkStatus;
 import dev.handofffence.operator.WorkView;
 import java.time.Duration;
@@ -34,6 +35,13 @@ final class Labels {
 
   static Html status(WorkStatus status) {
     return badge(lower(status), lower(status).replace('_', ' '));
+  }
+
+  /** Renders a job's status. A success that no longer stands is not green. */
+  static Html status(WorkView work) {
+    return work.status() == WorkStatus.SUCCEEDED && work.effect() != Effect.YES
+        ? badge("plain", lower(work.status()))
+        : status(work.status());
   }
 
   static Html effect(Effect effect) {
@@ -153,6 +161,18 @@ final class Labels {
         : String.valueOf(work.attempt());
   }
 
+  /** Also counts the attempts that the retry policy does not, such as that of a killed worker. */
+  static String attempts(WorkDetails details) {
+    WorkView work = details.work();
+    int started = details.attempts();
+    if (started == work.attempt()) {
+      return attempts(work);
+    }
+    return work.maxAttempts() < UNLIMITED_ATTEMPTS
+        ? started + " (counted as " + attempts(work) + ")"
+        : String.valueOf(started);
+  }
+
   static String duration(Duration time) {
     if (time.toDays() > 0) {
       return time.toDays() + " d " + time.toHoursPart() + " h";
@@ -219,6 +239,9 @@ final class Labels {
       case "claimed" -> "Attempt started";
       case "handed_off" -> "Cleared to send";
       case "succeeded", "applied" -> "The effect happened";
+      case "former_success" -> "Recorded as succeeded at the time";
+      case "accepted" -> "Accepted by the provider";
+      case "complete" -> "State changed by a report";
       case "no_effect" -> "Attempt finished without an effect";
       case "unresolved" -> "Attempt finished with an ambiguous outcome";
       case "suspended" -> "Suspended";
@@ -232,6 +255,7 @@ final class Labels {
       case "disable_scope" -> "The scope was disabled";
       case "late_outcome" -> "Late outcome from a worker";
       case "outcome" -> "Outcome reported";
+      case "reversed" -> "Reversed by the provider";
       case "settlement" -> "Checked against a settlement report";
       case "listed" -> "Listed in a settlement report";
       case "unlisted" -> "Missing from a settlement report";

@@ -274,7 +274,7 @@ final class SearchPage {
             context.link(work),
             Labels.scope(work.scope(), showsScopes)),
         work.contract(),
-        Labels.status(work.status()),
+        Labels.status(work),
         Labels.effect(work.effect()),
         Html.of(
             "{}{}",

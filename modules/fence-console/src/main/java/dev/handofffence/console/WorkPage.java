@@ -84,7 +84,7 @@ final class WorkPage implements Submission {
     Html content =
         Html.of(
             """
-    {}{}{}{}{}<div class="columns"><div>{}{}{}</div><div>{}{}{}</div></div>
+    {}{}{}{}{}<div class="columns"><div>{}{}{}{}</div><div>{}{}{}</div></div>
     """,
             stored.map(this::identity),
             message,
@@ -95,12 +95,13 @@ final class WorkPage implements Submission {
                 .render(),
             new ConflictSection(context).render(details),
             new FailingCallsPage(context).section(work),
+            new OutcomesSection(details).render(),
+            choices(work),
+            Layout.section("Details", detailList(details)),
+            stored.map(each -> decryptionError(each).orElseGet(() -> content(each))),
             work.orderingKey().map(key -> ordering(work, key)),
             new AttemptsSection(details, operator.errors(work), readsPayloads).render(),
-            Layout.section("History", timeline(details)),
-            choices(work),
-            Layout.section("Details", detailList(work)),
-            stored.map(each -> decryptionError(each).orElseGet(() -> content(each))));
+            Layout.section("History", timeline(details)));
     return context.page(status, "/work", work.contract() + " " + work.key(), content);
   }
 
@@ -156,25 +157,43 @@ final class WorkPage implements Submission {
   private static Html timeline(WorkDetails details) {
     List<Html> entries = new ArrayList<>();
     for (WorkHistoryEntry entry : details.history()) {
+      String event = displayedEvent(entry, details);
       entries.add(
           Html.of(
               "<li class=\"{}\">{}<strong>{}</strong>{}</li>\n",
-              entry.event(),
+              event,
               Labels.timestamp(entry.recordedAt()),
-              Labels.event(entry.event()),
+              Labels.event(event),
               reason(entry)));
     }
     return Html.of("<ol class=\"timeline\">\n{}</ol>", entries);
   }
 
   /**
-   * Renders why an event happened: the actor, if any, and the recorded reason. If the entry has
-   * neither, renders the entry's code.
+   * Distinguishes a pending attempt from an ambiguous one, and a past success from a current one.
+   */
+  private static String displayedEvent(WorkHistoryEntry entry, WorkDetails details) {
+    return switch (entry.event()) {
+      case "unresolved" ->
+          OutcomesSection.wasAccepted(details, entry.leaseGeneration())
+              ? "accepted"
+              : entry.event();
+      case "succeeded" -> details.work().effect() == Effect.YES ? entry.event() : "former_success";
+      default -> entry.event();
+    };
+  }
+
+  /**
+   * Renders why an event happened: the actor, if any, and the recorded reason or else the code. The
+   * reason of a reported outcome is only its reference, so its code is shown too.
    */
   private static Html reason(WorkHistoryEntry entry) {
+    boolean isReport = Set.of("outcome", "late_outcome", "reversed").contains(entry.event());
+    Optional<Html> code =
+        entry.code().filter(any -> isReport).map(text -> Html.of(" {}", Labels.code(text)));
     return entry
         .actor()
-        .map(actor -> Html.of("{}: {}", actor, entry.reason().orElse("")))
+        .map(actor -> Html.of("{}: {}{}", actor, entry.reason().orElse(""), code))
         .or(() -> entry.reason().or(entry::code).map(Labels::reason))
         .map(reason -> Html.of("<span class=\"why\">{}</span>", reason))
         .orElse(Html.EMPTY);
@@ -453,7 +472,8 @@ final class WorkPage implements Submission {
         .orElse("Nothing was changed: the job no longer exists.");
   }
 
-  private Html detailList(WorkView work) {
+  private Html detailList(WorkDetails details) {
+    WorkView work = details.work();
     List<Html> entries = new ArrayList<>();
 
     if (context.showsScopes()) {
@@ -462,12 +482,12 @@ final class WorkPage implements Submission {
     add(entries, "Job type", work.contract() + ", version " + work.contractVersion());
     add(entries, "ID", work.workId());
 
-    add(entries, "Attempts", Labels.attempts(work));
+    add(entries, "Attempts", Labels.attempts(details));
     add(entries, "Provider safety", Labels.safety(work.providerSafety()));
     work.dueAt()
         .filter(due -> work.state() == WorkState.READY)
         .ifPresent(due -> add(entries, "Due", Labels.timestamp(due)));
-    work.awaitedWorker().ifPresent(worker -> add(entries, "May still be sent by", worker));
+    work.awaitedWorker().ifPresent(worker -> add(entries, "No report from", worker));
     work.repeatUntil()
         .ifPresent(end -> add(entries, "Safe to repeat until", Labels.timestamp(end)));
     work.deadline().ifPresent(deadline -> add(entries, "Deadline", Labels.timestamp(deadline)));

@@ -191,7 +191,9 @@ final class ConsoleFixture implements AutoCloseable {
     @Override
     public WorkExit<String> execute(WorkContext<String, String> work) {
       boolean needsHandoff =
-          exit instanceof WorkExit.Succeeded || exit instanceof WorkExit.Rejected;
+          exit instanceof WorkExit.Succeeded
+              || exit instanceof WorkExit.Rejected
+              || exit instanceof WorkExit.Pending;
       return needsHandoff ? work.handOff(tx -> true).thenSend(key -> exit) : exit;
     }
 

@@ -3,6 +3,7 @@ package dev.handofffence.internal.operations.query;
 import static dev.handofffence.generated.Tables.ATTEMPT_ERROR;
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.HANDOFF;
+import static dev.handofffence.generated.Tables.OUTCOME;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
@@ -22,7 +23,9 @@ import static org.jooq.impl.DSL.table;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
+import dev.handofffence.generated.enums.FactKind;
 import dev.handofffence.internal.lifecycle.Answer;
+import dev.handofffence.internal.lifecycle.Fact;
 import dev.handofffence.internal.operations.view.Views;
 import dev.handofffence.internal.sql.Columns;
 import dev.handofffence.internal.sql.Enums;
@@ -36,6 +39,7 @@ import dev.handofffence.internal.store.Place;
 import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.operator.ErrorSource;
+import dev.handofffence.operator.OutcomeView;
 import dev.handofffence.operator.PermitState;
 import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.WorkDetails;
@@ -45,13 +49,16 @@ import dev.handofffence.operator.WorkView;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
+import org.jspecify.annotations.Nullable;
 
 /** Reads the content, recent permits, history entries and stored exceptions of one job. */
 public final class WorkDetailsSql {
@@ -83,6 +90,7 @@ public final class WorkDetailsSql {
           List.of(
               ATTEMPT_NUMBER,
               WORKER_NAME,
+              PERMIT.REPORT,
               PERMIT.CODE,
               PERMIT.REFERENCE,
               PERMIT.DESTINATION,
@@ -90,6 +98,18 @@ public final class WorkDetailsSql {
               PERMIT.GRANTED_AT,
               HANDED_OFF_AT,
               PERMIT.SETTLED_AT));
+
+  private static final Statement OUTCOMES =
+      latestRows(
+          OUTCOME,
+          List.of(OUTCOME.ENTRY),
+          List.of(
+              OUTCOME.RECORDED_AT,
+              OUTCOME.KIND,
+              OUTCOME.SOURCE,
+              OUTCOME.LEASE_GENERATION,
+              OUTCOME.REFERENCE,
+              OUTCOME.CODE));
 
   private static final Statement HISTORY =
       latestRows(
@@ -105,7 +125,8 @@ public final class WorkDetailsSql {
       Statement.ofRows(
           WorkViewSql.selectJob(ScopedSql.SCOPE_KEY, ScopedSql.WORK_ID, WORK_STATE.REFERENCE));
 
-  private static final Script READ = Script.of(ScopedSql.USE_SCOPE, PERMITS, HISTORY, JOB);
+  private static final Script READ =
+      Script.of(ScopedSql.USE_SCOPE, PERMITS, OUTCOMES, HISTORY, JOB);
 
   static final Field<byte[]> RESULT = LookupSql.resultOfPermit().as("result");
   static final Field<byte[]> LATE_RESULT = LookupSql.resultOfOutcome().as("late_result");
@@ -177,6 +198,7 @@ public final class WorkDetailsSql {
     return new Views.WorkDetails(
         current,
         current.isPurged() ? List.of() : oldestFirst(results.of(PERMITS), WorkDetailsSql::permit),
+        current.isPurged() ? List.of() : outcomes(results),
         oldestFirst(results.of(HISTORY), WorkDetailsSql::entry),
         Optional.ofNullable(answer == null ? job.get(WORK_STATE.REFERENCE) : answer.reference()));
   }
@@ -185,6 +207,73 @@ public final class WorkDetailsSql {
     List<T> reversed = new ArrayList<>(newestFirst.map(mapper));
     Collections.reverse(reversed);
     return reversed;
+  }
+
+  private static List<OutcomeView> outcomes(Results results) {
+    return Stream.concat(
+            oldestFirst(results.of(PERMITS), WorkDetailsSql::outcomeOfAttempt).stream(),
+            oldestFirst(results.of(OUTCOMES), WorkDetailsSql::outcome).stream())
+        .flatMap(Optional::stream)
+        .sorted(Comparator.comparing(OutcomeView::recordedAt))
+        .toList();
+  }
+
+  /** A permit without a worker only repeats another source's report. */
+  private static Optional<OutcomeView> outcomeOfAttempt(Row permit) {
+    return Optional.ofNullable(permit.get(PERMIT.REPORT))
+        .filter(report -> permit.get(WORKER_NAME) != null)
+        .flatMap(WorkDetailsSql::kind)
+        .map(
+            kind ->
+                new Views.OutcomeView(
+                    permit.get(PERMIT.SETTLED_AT),
+                    kind,
+                    OutcomeView.Source.ATTEMPT,
+                    permit.get(PERMIT.LEASE_GENERATION),
+                    Optional.ofNullable(permit.get(PERMIT.REFERENCE)),
+                    reason(kind, permit.get(PERMIT.CODE))));
+  }
+
+  private static Optional<OutcomeView> outcome(Row row) {
+    return kind(row.get(OUTCOME.KIND))
+        .map(
+            kind ->
+                new Views.OutcomeView(
+                    row.get(OUTCOME.RECORDED_AT),
+                    kind,
+                    source(row.get(OUTCOME.SOURCE)),
+                    row.get(OUTCOME.LEASE_GENERATION),
+                    Optional.ofNullable(row.get(OUTCOME.REFERENCE)),
+                    reason(kind, row.get(OUTCOME.CODE))));
+  }
+
+  /** Returns empty for a fact that is no answer, such as a timeout. */
+  private static Optional<OutcomeView.Kind> kind(FactKind fact) {
+    return switch (fact) {
+      case accepted -> Optional.of(OutcomeView.Kind.ACCEPTED);
+      case applied -> Optional.of(OutcomeView.Kind.APPLIED);
+      case rejected -> Optional.of(OutcomeView.Kind.REJECTED);
+      case reversed -> Optional.of(OutcomeView.Kind.REVERSED);
+      case absent -> Optional.of(OutcomeView.Kind.NOT_APPLIED);
+      case not_sent, unanswered, not_found, lost, listed, unlisted -> Optional.empty();
+    };
+  }
+
+  private static OutcomeView.Source source(String stored) {
+    return switch (Enums.of(Fact.Source.class, stored)) {
+      case WORKER, LOST_ATTEMPT, STORE -> OutcomeView.Source.ATTEMPT;
+      case APPLICATION -> OutcomeView.Source.APPLICATION;
+      case RECONCILER -> OutcomeView.Source.RECONCILER;
+      case SETTLEMENT -> OutcomeView.Source.SETTLEMENT;
+      case OPERATOR -> OutcomeView.Source.OPERATOR;
+    };
+  }
+
+  /** The codes of other outcomes are the library's own, and only repeat the kind. */
+  private static Optional<String> reason(OutcomeView.Kind kind, @Nullable String code) {
+    return kind == OutcomeView.Kind.REJECTED || kind == OutcomeView.Kind.REVERSED
+        ? Optional.ofNullable(code)
+        : Optional.empty();
   }
 
   private static PermitView permit(Row row) {

@@ -97,6 +97,15 @@ public final class Views {
     }
   }
 
+  public record OutcomeView(
+      Instant recordedAt,
+      dev.handofffence.operator.OutcomeView.Kind kind,
+      dev.handofffence.operator.OutcomeView.Source source,
+      int leaseGeneration,
+      Optional<String> reference,
+      Optional<String> code)
+      implements dev.handofffence.operator.OutcomeView {}
+
   public record PermitView(
       int attempt,
       int leaseGeneration,
@@ -253,11 +262,13 @@ public final class Views {
   public record WorkDetails(
       WorkView work,
       List<dev.handofffence.operator.PermitView> permits,
+      List<dev.handofffence.operator.OutcomeView> outcomes,
       List<dev.handofffence.operator.WorkHistoryEntry> history,
       Optional<String> reference)
       implements dev.handofffence.operator.WorkDetails {
     public WorkDetails {
       permits = List.copyOf(permits);
+      outcomes = List.copyOf(outcomes);
       history = List.copyOf(history);
     }
 

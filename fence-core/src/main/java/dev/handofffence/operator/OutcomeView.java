@@ -1,0 +1,58 @@
+package dev.handofffence.operator;
+
+import java.time.Instant;
+import java.util.Optional;
+
+/**
+ * What one source has reported about a job's requests (protocol section 5). Reports can arrive out
+ * of order and contradict each other, so only {@link WorkView#effect} says what follows from them.
+ *
+ * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
+ */
+public interface OutcomeView {
+  /** {@return when the report arrived, by the database clock} */
+  Instant recordedAt();
+
+  /** {@return what was reported} */
+  Kind kind();
+
+  /** {@return who reported it} */
+  Source source();
+
+  /** {@return the lease generation of the attempt that reported it; zero for other sources} */
+  int leaseGeneration();
+
+  /** {@return the provider's ID of the operation, if the report names one} */
+  Optional<String> reference();
+
+  /** {@return the reason for a rejection or a reversal, such as {@code insufficient_funds}} */
+  Optional<String> code();
+
+  /** What a report says. */
+  enum Kind {
+    /** The provider has started an operation, and will report its outcome later. */
+    ACCEPTED,
+    /** The operation had its effect. */
+    APPLIED,
+    /** The provider rejected the operation. */
+    REJECTED,
+    /** The provider has taken the operation back for good. */
+    REVERSED,
+    /** The requests so far have had no effect, and cannot have one. */
+    NOT_APPLIED
+  }
+
+  /** Where a report comes from. */
+  enum Source {
+    /** The response to an attempt's request. */
+    ATTEMPT,
+    /** A call of {@code reportOutcome}, usually for a webhook. */
+    APPLICATION,
+    /** A lookup at the provider. */
+    RECONCILER,
+    /** A line of the provider's settlement report. */
+    SETTLEMENT,
+    /** An operator's resolution or correction. */
+    OPERATOR
+  }
+}

@@ -1,0 +1,81 @@
+package dev.handofffence.console;
+
+import static dev.handofffence.console.ConsoleFixture.CHARGE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.Evidence;
+import dev.handofffence.WorkExit;
+import java.time.Duration;
+import java.util.UUID;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** Tests that the job page tells what happened to a payment, and suggests no verdict. */
+class WorkPageTest {
+  @AutoClose private final ConsoleFixture console = new ConsoleFixture();
+
+  @Test
+  void pendingAttempt_isNotCalledAmbiguous() {
+    assertThat(page(startDebit())).contains("Accepted by the provider").doesNotContain("ambiguous");
+  }
+
+  @Test
+  void dispute_showsEachOutcomeBeforeTheActions_andNothingAsSuccessful() {
+    UUID job = startDebit();
+    console.queue().reportOutcome(CHARGE, "de_29", Evidence.applied("paid"));
+    console.queue().reportOutcome(CHARGE, "de_29", Evidence.rejected("debit_not_authorized"));
+
+    assertThat(page(job))
+        .containsSubsequence(
+            "Outcomes",
+            "Accepted",
+            "de_29",
+            "Applied",
+            "webhook",
+            "Rejected",
+            "debit_not_authorized",
+            "webhook",
+            ">Actions<",
+            ">History<",
+            "debit_not_authorized")
+        .doesNotContain("succeeded\">", " checked");
+  }
+
+  @Test
+  void returnedDebit_isShownAsReversed_withTheCodeOfTheBank() {
+    UUID job = startDebit();
+    console.queue().reportOutcome(CHARGE, "de_29", Evidence.applied("paid"));
+    console.queue().reportOutcome(CHARGE, "de_29", Evidence.reversed("insufficient_funds"));
+
+    assertThat(page(job))
+        .containsSubsequence(
+            "<strong>No<",
+            "has reversed",
+            "Applied",
+            "Reversed",
+            "insufficient_funds",
+            ">History<",
+            "Reversed by the provider",
+            "insufficient_funds")
+        .doesNotContain("succeeded\">", "Conflicting", ">Actions<");
+  }
+
+  @Test
+  void attemptOfAKilledWorker_isCounted_andNotSaidToBeRunning() {
+    UUID job = console.ambiguousJob("mail-1");
+    // A lost lease uses no attempt, and leaves the worker's report outstanding.
+    console.sql("UPDATE durable.dispatch SET attempt = 0, awaited_worker = gen_random_uuid()");
+
+    assertThat(page(job))
+        .contains("<dt>Attempts</dt><dd>1<", "No report from")
+        .doesNotContain("May still be sent");
+  }
+
+  private UUID startDebit() {
+    return console.run("invoice-1", "a note", WorkExit.pending("de_29", Duration.ofDays(14)));
+  }
+
+  private String page(UUID job) {
+    return console.get("anna", "/work/" + job).body();
+  }
+}
