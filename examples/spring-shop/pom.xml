@@ -86,6 +86,17 @@
     </dependency>
     <dependency>
       <groupId>dev.handofffence</groupId>
+      <artifactId>test-support</artifactId>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>org.slf4j</groupId>
+          <artifactId>slf4j-simple</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>dev.handofffence</groupId>
       <artifactId>fence-postgres</artifactId>
       <scope>test</scope>
     </dependency>
