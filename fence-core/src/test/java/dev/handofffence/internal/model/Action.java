@@ -38,7 +38,11 @@ enum Action {
   /** A worker reports a pending outcome after its claim has become stale. */
   PENDING_LATE,
   /** A webhook reports that the provider rejected an operation that had already succeeded. */
+  DISPUTE,
+  /** A webhook reports that the provider has taken back the operation of the last request. */
   REVERSE,
+  /** A webhook reports the success of an operation after its reversal. */
+  COMPLETE_REVERSED,
   /** The reconciler answers {@code notFound} after the lookup delay. */
   LOOKUP_NOT_FOUND,
   /** The reconciler answers {@code ruledOut} after the lookup delay. */
@@ -94,7 +98,8 @@ enum Action {
     boolean hasOneRequest =
         tables.lastPermit() - tables.count(permit -> permit == Permit.NOT_SENT) == 1
             && !tables.hadLoss;
-    return !tables.reversed
+    return (!tables.disputed || this == REVERSE)
+        && fitsReversal(tables)
         && fitsFoundOperation(tables)
         && switch (this) {
           case HAND_OFF -> tables.lastPermit() > 0;
@@ -110,11 +115,13 @@ enum Action {
           case LOOKUP_PENDING -> transitions.mayLookUp(tables) && tables.webhook == Webhook.NONE;
           case NOT_SENT_LATE, UNKNOWN_LATE, SUCCEED_LATE, PENDING_LATE ->
               tables.unreportedGeneration > 0;
-          case REVERSE ->
+          case DISPUTE ->
               tables.hasSucceeded()
                   && !tables.conflict
                   && hasOneRequest
                   && transitions.isApplied(tables);
+          case REVERSE -> isReversible(tables);
+          case COMPLETE_REVERSED -> tables.reversedGeneration > 0;
           case START_TIME_ARRIVES -> tables.isScheduled();
           case PLAIN_RETRY -> transitions.isCanceled(tables) || tables.rejected;
           default -> exit == null || isRunning;
@@ -127,9 +134,49 @@ enum Action {
    */
   private boolean fitsFoundOperation(Tables tables) {
     return switch (this) {
-      case NOT_SENT_LATE, PENDING_LATE, REVERSE -> tables.found == Found.NONE;
+      case NOT_SENT_LATE, PENDING_LATE, DISPUTE -> tables.found == Found.NONE;
       case SUCCEED, SUCCEED_LATE, COMPLETE, RESOLVE_APPLIED -> tables.found != Found.FINISHED;
       default -> true;
+    };
+  }
+
+  /** Whether the last request has an operation, and every success is about that operation. */
+  private static boolean isReversible(Tables tables) {
+    int generation = tables.lastSender();
+    boolean isOnlyOperation = tables.webhook == Webhook.NONE && tables.found == Found.NONE;
+    boolean isOnlyRequest =
+        generation > 0
+            && tables.isFirstRequest(generation)
+            && (tables.unreportedGeneration == 0 || tables.unreportedGeneration == generation);
+    return switch (tables.permits[generation]) {
+      case ADMITTED -> isOnlyRequest && isOnlyOperation && tables.hasHandoff();
+      case APPLIED -> isOnlyRequest && isOnlyOperation;
+      case UNANSWERED ->
+          isOnlyRequest
+              && (isOnlyOperation
+                  || (tables.unreportedGeneration == 0
+                      && (tables.webhook == Webhook.REPORTED || tables.found == Found.OPEN)));
+      case ACCEPTED, COMPLETED ->
+          isOnlyOperation && (isOnlyRequest || hasOnlyOpenRequestsBefore(tables, generation));
+      default -> false;
+    };
+  }
+
+  private static boolean hasOnlyOpenRequestsBefore(Tables tables, int generation) {
+    return !tables.resolvedAsApplied
+        && tables.unreportedGeneration == 0
+        && tables.count(permit -> permit == Permit.UNANSWERED) == generation - 1;
+  }
+
+  /**
+   * Omits a second reversal, and the reports that deny the reversed operation or may be about it.
+   */
+  private boolean fitsReversal(Tables tables) {
+    return switch (this) {
+      case REVERSE, DISPUTE, COMPLETE, RESOLVE_APPLIED, LOOKUP_PENDING, NOT_SENT_LATE, FAIL_OVER ->
+          tables.reversedGeneration == 0;
+      default ->
+          exit == null || exit.permit != Permit.NOT_SENT || !tables.isReversed(tables.generation);
     };
   }
 
@@ -210,12 +257,14 @@ enum Action {
         }
         return tables.isFinished() && !wasFinished ? "completed" : "recorded";
       }
-      case REVERSE -> {
-        tables.reversed = true;
+      case DISPUTE -> {
+        tables.disputed = true;
         tables.conflict = true;
         tables.revision++;
         return "conflict";
       }
+      case REVERSE -> transitions.reverse(tables, tables.lastSender());
+      case COMPLETE_REVERSED -> {}
       case PLAIN_RETRY -> {
         return REFUSED;
       }

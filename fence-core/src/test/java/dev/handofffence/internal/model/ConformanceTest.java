@@ -122,6 +122,45 @@ class ConformanceTest {
     explore(safety, prefix, LOOKUPS, STEPS);
   }
 
+  /** Tries the reversal before and after each other report about its operation. */
+  @ParameterizedTest
+  @EnumSource(names = {"PROVIDER_KEYED", "RECONCILE_BEFORE_RETRY"})
+  void reversalInAnyOrder_matchesTheModel(Safety safety) throws Exception {
+    explore(
+        safety,
+        List.of(CLAIM, HAND_OFF),
+        EnumSet.of(
+            Action.REVERSE,
+            Action.COMPLETE_REVERSED,
+            Action.COMPLETE,
+            Action.DISPUTE,
+            SUCCEED,
+            Action.REPORT_PENDING,
+            Action.REPORT_AMBIGUOUS,
+            Action.LOOKUP_PENDING),
+        STEPS + 1);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  @Tag("scale")
+  void reversalAfterALostLease_matchesTheModel(Safety safety) throws Exception {
+    explore(
+        safety,
+        List.of(CLAIM, HAND_OFF, LEASE_EXPIRES, RECOVER_OVERDUE),
+        EnumSet.of(
+            Action.REVERSE,
+            SUCCEED_LATE,
+            PENDING_LATE,
+            Action.UNKNOWN_LATE,
+            Action.RESOLVE_APPLIED,
+            OPERATOR_RETRY,
+            CLAIM,
+            SUCCEED,
+            Action.REPORT_PENDING),
+        STEPS + 1);
+  }
+
   /**
    * Performs the actions in {@code prefix}. Then compares the library and the model for every
    * sequence of up to {@code steps} further actions.
@@ -205,9 +244,11 @@ class ConformanceTest {
         .isEqualTo(
             "%s: %s effect %s".formatted(expected, pair.tables, effect(pair.tables, transitions)));
     // The library skips a range of revisions at a failover. The protocol leaves open whether a
-    // lookup that changes nothing gets a revision.
-    boolean isIdleLookup = action.isLookup() && before.equals(pair.tables.toString());
-    if (action != Action.FAIL_OVER && !isIdleLookup) {
+    // report that changes nothing gets a revision.
+    boolean changesNothing =
+        (action.isLookup() || action == Action.COMPLETE_REVERSED)
+            && before.equals(pair.tables.toString());
+    if (action != Action.FAIL_OVER && !changesNothing) {
       assertThat(stored.revision() - revision)
           .as("the change of the revision after %s", pair.history)
           .isEqualTo(pair.tables.revision - modelRevision);

@@ -17,6 +17,8 @@ enum Invariant {
   EFFECT_HAS_COMMITTED_HANDOFF("an effect without a committed handoff"),
   FAILED_OR_CANCELED_HAS_NO_EFFECT("a failed or canceled job has an effect"),
   SUCCEEDED_WITH_EFFECT("a succeeded job has no effect"),
+  REVERSED_IS_NOT_APPLIED("a job shows an effect that the provider has taken back"),
+  REVERSED_IS_NOT_REPEATED("an effect after a reversal, although no operator retried the job"),
   EVIDENCE_IS_KEPT("a reported success or pending outcome was discarded"),
   NO_HANDOFF_AFTER_EVIDENCE("a handoff committed although evidence of an effect had been recorded"),
   CONTRADICTION_IS_REPORTED("contradictory evidence without a conflict"),
@@ -76,7 +78,14 @@ enum Invariant {
     if (tables.work == Work.FAILED && !state.hasStarted && !tables.deadlinePassed) {
       return ATTEMPTED_BEFORE_FAILING;
     }
-    if (tables.hasSucceeded() && state.effects == 0) {
+    boolean isReversed = tables.reversedGeneration > 0;
+    if (isReversed && state.effects == 0 && transitions.isApplied(tables)) {
+      return REVERSED_IS_NOT_APPLIED;
+    }
+    if (isReversed && state.effects > 0 && !state.wasRetried) {
+      return REVERSED_IS_NOT_REPEATED;
+    }
+    if (tables.hasSucceeded() && state.effects == 0 && !isReversed) {
       return SUCCEEDED_WITH_EFFECT;
     }
     if (tables.scopeDisabled

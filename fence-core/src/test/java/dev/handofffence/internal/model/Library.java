@@ -204,8 +204,16 @@ final class Library implements AutoCloseable {
       case DECLINE -> {
         return complete(job, openOperation(tables), Evidence.rejected("declined"));
       }
+      case DISPUTE -> {
+        return complete(job, lastOperation(job, tables), Evidence.rejected("returned"));
+      }
       case REVERSE -> {
-        return complete(job, appliedReference(job), Evidence.rejected("returned"));
+        complete(job, lastOperation(job, tables), Evidence.reversed("returned"));
+        return "";
+      }
+      case COMPLETE_REVERSED -> {
+        complete(job, storedReference(job, "reversed", ""), Evidence.applied("a receipt"));
+        return "";
       }
       case LOOKUP_NOT_FOUND -> {
         return lookUp(job, Evidence.notFound(), ELAPSED);
@@ -262,7 +270,10 @@ final class Library implements AutoCloseable {
   /** A provider answers keyed requests with the same operation until it has declined that one. */
   private String reference(Tables tables, int generation) {
     return definition.providerSafety() == ProviderSafety.PROVIDER_KEYED
-        ? "operation-" + tables.count(permit -> permit == Tables.Permit.DECLINED)
+        ? "operation-"
+            + (tables.isReversed(generation)
+                ? 0
+                : tables.count(permit -> permit == Tables.Permit.DECLINED))
         : "operation-" + generation;
   }
 
@@ -307,13 +318,17 @@ final class Library implements AutoCloseable {
     return Long.parseLong(store.database.queryValue("SELECT contract_key FROM durable.contract"));
   }
 
-  private String appliedReference(Job job) {
+  private String lastOperation(Job job, Tables tables) {
+    return storedReference(
+        job,
+        "applied",
+        tables.hasOpenOperation() ? openOperation(tables) : reference(tables, tables.lastSender()));
+  }
+
+  private String storedReference(Job job, String kind, String otherwise) {
     return store.database.queryValue(
-        """
-        SELECT coalesce((SELECT min(reference) FROM durable.outcome WHERE scope_key = %1$d AND kind = 'applied'),
-                        (SELECT reference FROM durable.permit WHERE scope_key = %1$d AND state = 'applied'), 'unknown')
-        """
-            .formatted(job.scopeKey()));
+        "SELECT coalesce(min(reference), '%s') FROM durable.outcome WHERE scope_key = %d AND kind = '%s'"
+            .formatted(otherwise, job.scopeKey(), kind));
   }
 
   /**

@@ -27,6 +27,7 @@ final class OperatorSteps extends Steps {
         readWork();
         lookUp();
         cancel();
+        reportReversal();
       }
     }
     if (current.actors[State.OPERATOR].step == Step.ISSUING_COMMAND) {
@@ -46,6 +47,23 @@ final class OperatorSteps extends Steps {
         (next, self) -> transitions.enqueue(next.tables),
         (next, self) -> next.ackedEnqueue = true,
         (next, self) -> self.resetToIdle());
+  }
+
+  /** The webhook can overtake the attempt's own report. Until it arrives, the effect stands. */
+  private void reportReversal() {
+    transact(
+        State.APPLICATION,
+        Transaction.RECORD_OUTCOME,
+        "reports that the provider has taken the operation back",
+        current.reversibleGeneration > 0,
+        (next, self) -> {
+          transitions.reverse(next.tables, next.reversibleGeneration);
+          next.reversibleGeneration = 0;
+          next.effects--;
+          next.hasEvidence = false;
+          next.reportedSuccesses = 0;
+          next.wasRetried = false;
+        });
   }
 
   private void cancel() {

@@ -15,6 +15,7 @@ import static dev.handofffence.internal.model.Setup.Feature.LOSSLESS_FAILOVER;
 import static dev.handofffence.internal.model.Setup.Feature.MISTAKES;
 import static dev.handofffence.internal.model.Setup.Feature.PENDING_LOOKUPS;
 import static dev.handofffence.internal.model.Setup.Feature.RESTORE;
+import static dev.handofffence.internal.model.Setup.Feature.REVERSALS;
 import static dev.handofffence.internal.model.Setup.Feature.ROTATION;
 import static dev.handofffence.internal.model.Setup.Feature.SLOW_PROVIDER;
 import static dev.handofffence.internal.model.Setup.Feature.START_TIME;
@@ -67,7 +68,8 @@ class ProtocolTest {
         Setup.of(PROVIDER_KEYED, 2, 1, FENCE, KEY_EXPIRY, SLOW_PROVIDER),
         Setup.of(RECONCILE_BEFORE_RETRY, 2, 0, FENCE, LOSSLESS_FAILOVER, SLOW_PROVIDER),
         Setup.of(RECONCILE_BEFORE_RETRY, 3, 1, FALSE_RULED_OUT),
-        Setup.of(RECONCILE_BEFORE_RETRY, 2, 1, FENCE, PENDING_LOOKUPS, MISTAKES));
+        Setup.of(RECONCILE_BEFORE_RETRY, 2, 1, FENCE, PENDING_LOOKUPS, MISTAKES),
+        Setup.of(RECONCILE_BEFORE_RETRY, 2, 1, FENCE, COMMANDS, PENDING_LOOKUPS, REVERSALS));
   }
 
   @ParameterizedTest

@@ -8,6 +8,7 @@ import static dev.handofffence.internal.model.Setup.Feature.LOSSLESS_FAILOVER;
 import static dev.handofffence.internal.model.Setup.Feature.MISTAKES;
 import static dev.handofffence.internal.model.Setup.Feature.PENDING_LOOKUPS;
 import static dev.handofffence.internal.model.Setup.Feature.RESTORE;
+import static dev.handofffence.internal.model.Setup.Feature.REVERSALS;
 import static dev.handofffence.internal.model.Setup.Feature.ROTATION;
 import static dev.handofffence.internal.model.Setup.Feature.SLOW_PROVIDER;
 import static dev.handofffence.internal.model.Setup.Feature.START_TIME;
@@ -97,6 +98,9 @@ enum Rule {
   AMBIGUOUS_IS_SUSPENDED("An ambiguous outcome suspends a job that is not safe to repeat."),
   AMBIGUOUS_DOES_NOT_FINISH("A job does not fail and is not canceled while it is ambiguous."),
   REPEAT_WITHIN_WINDOW("An ambiguous job is not repeated after its idempotency window."),
+  REVERSAL_VOIDS_EARLIER_SUCCESS("A reversal voids the successes of its operation.", REVERSALS),
+  REVERSAL_VOIDS_LATER_SUCCESS("A success that arrives after its reversal is void too.", REVERSALS),
+  REVERSAL_STOPS_THE_JOB("An unfinished job treats a reversal as a rejection.", REVERSALS),
   AMBIGUITY_PERSISTS(
       "A later attempt without an effect does not clear the ambiguity of an earlier one."),
 

@@ -48,6 +48,8 @@ record Setup(Contract contract, int claims, int faults, Set<Feature> features) {
     FALSE_RULED_OUT,
     /** The reconciler may find an operation that is still processing. */
     PENDING_LOOKUPS,
+    /** The provider may take back the only operation of a job that is unsafe to repeat. */
+    REVERSALS,
     /** The store may be restored from a backup. */
     RESTORE
   }

@@ -27,8 +27,11 @@ final class State {
 
   final Actor[] actors = {new Actor(), new Actor(), new Actor(), new Actor()};
 
-  /** The number of effects, capped at two. */
+  /** The number of effects that have not been reversed, capped at two. */
   int effects;
+
+  /** The generation whose effect the provider can take back, or 0. */
+  int reversibleGeneration;
 
   // The commits that callers have seen succeed (acknowledged commits)
   boolean ackedEnqueue;
@@ -138,6 +141,7 @@ final class State {
     tables.deadlinePassed = packer.flag(tables.deadlinePassed);
     tables.windowPassed = packer.flag(tables.windowPassed);
     effects = packer.number(effects, 2);
+    reversibleGeneration = packer.number(reversibleGeneration, 2);
     ackedEnqueue = packer.flag(ackedEnqueue);
     ackedOutcome = packer.flag(ackedOutcome);
     ackedCancel = packer.flag(ackedCancel);

@@ -54,7 +54,7 @@ final class Tables {
     ACCEPTED,
     /** Accepted, and a webhook has reported the operation's success. */
     COMPLETED,
-    /** Accepted, and a webhook has reported the operation's rejection. */
+    /** Accepted, and a webhook has reported the operation's rejection or reversal. */
     DECLINED,
     REJECTED,
     APPLIED;
@@ -168,7 +168,10 @@ final class Tables {
   Webhook webhook = Webhook.NONE;
 
   /** The operation that had succeeded was rejected. Set only in {@link ConformanceTest}. */
-  boolean reversed;
+  boolean disputed;
+
+  /** The generation whose operation the provider has taken back for good, or 0. */
+  int reversedGeneration;
 
   /** Has the bit of each generation that reported after its claim had ended. */
   int lateReports;
@@ -253,7 +256,8 @@ final class Tables {
     copy.claimsBeforeLoss = claimsBeforeLoss;
     copy.possibleDuplicate = possibleDuplicate;
     copy.webhook = webhook;
-    copy.reversed = reversed;
+    copy.disputed = disputed;
+    copy.reversedGeneration = reversedGeneration;
     copy.lateReports = lateReports;
     copy.finalPermits = finalPermits;
     copy.windowIsTooLong = windowIsTooLong;
@@ -295,6 +299,7 @@ final class Tables {
     ruledOutByOperator = bits.flag(ruledOutByOperator);
     ruledOutByReconciler = bits.flag(ruledOutByReconciler);
     found = bits.constant(found, FOUND_STATES, 1);
+    reversedGeneration = bits.number(reversedGeneration, 2);
     conflict = bits.flag(conflict);
     claimsBeforeLoss = bits.number(claimsBeforeLoss, 3);
     windowIsTooLong = bits.flag(windowIsTooLong);
@@ -315,6 +320,22 @@ final class Tables {
 
   boolean isFailedOrCanceled() {
     return work == Work.FAILED || work == Work.CANCELED;
+  }
+
+  boolean isReversed(int attemptGeneration) {
+    return reversedGeneration > 0 && attemptGeneration == reversedGeneration;
+  }
+
+  /** Returns the last generation that has sent or may have sent, even if it is still running. */
+  int lastSender() {
+    return last(permit -> permit != Permit.ABSENT && permit != Permit.NOT_SENT);
+  }
+
+  /** Whether no loss and no earlier attempt can have created an operation. */
+  boolean isFirstRequest(int attemptGeneration) {
+    return !hadLoss
+        && Arrays.stream(permits, 1, attemptGeneration)
+            .allMatch(permit -> permit == Permit.NOT_SENT);
   }
 
   boolean hasOpenLoss() {
@@ -460,7 +481,8 @@ final class Tables {
         + (wasReopened && generation == 0)
         + claimsBeforeLoss
         + webhook
-        + reversed
+        + disputed
+        + reversedGeneration
         + (has(Permit.ACCEPTED) || has(Permit.DECLINED) || has(Permit.APPLIED) ? lateReports : 0)
         + resolvedAsApplied
         + ruledOutByOperator

@@ -47,7 +47,7 @@ final class Transitions {
 
   /** Returns whether the effect is known to have happened. */
   boolean isApplied(Tables tables) {
-    return !tables.reversed
+    return !tables.disputed
         && (tables.resolvedAsApplied
             || tables.count(Permit::isSuccess) > overtakenSuccesses(tables)
             || (tables.webhook == Webhook.REPORTED && explainsWebhook(tables)));
@@ -147,7 +147,8 @@ final class Transitions {
             && has(Rule.UNEXPECTED_EFFECT_IS_CONFLICT);
     tables.possibleDuplicate |= possibleDuplicates(tables) > possibleDuplicates;
     tables.rejected =
-        tables.permits[lastRequest(tables)].isRejection()
+        (tables.permits[lastRequest(tables)].isRejection()
+                || tables.isReversed(lastRequest(tables)))
             && (tables.rejected || lastRequest(tables) != lastRequest);
   }
 
@@ -161,6 +162,9 @@ final class Transitions {
   private void setReport(Tables tables, int generation, Permit report) {
     tables.permits[generation] = report;
     tables.missed &= ~(1 << generation);
+    if (tables.isReversed(generation) && has(Rule.REVERSAL_VOIDS_LATER_SUCCESS)) {
+      closeReversedRequest(tables);
+    }
 
     boolean isAnswer = report == Permit.ACCEPTED || report == Permit.REJECTED;
     if (isAnswer && contract.safety() == Safety.PROVIDER_KEYED) {
@@ -285,6 +289,32 @@ final class Transitions {
         });
   }
 
+  /**
+   * Records that the provider has taken back the operation of an attempt. Other requests still
+   * count.
+   */
+  void reverse(Tables tables, int generation) {
+    tables.reversedGeneration = generation;
+    tables.disputed = false;
+    tables.found = Found.NONE;
+    if (has(Rule.REVERSAL_VOIDS_EARLIER_SUCCESS)) {
+      tables.resolvedAsApplied = false;
+      tables.webhook = Webhook.NONE;
+      closeReversedRequest(tables);
+    }
+    tables.rejected |= generation == tables.lastSender() && has(Rule.REVERSAL_STOPS_THE_JOB);
+    update(tables, Cause.REPORT);
+  }
+
+  /** An unanswered request stays open if the operation can also be that of another request. */
+  private static void closeReversedRequest(Tables tables) {
+    int generation = tables.reversedGeneration;
+    Permit report = tables.permits[generation];
+    if (report == Permit.UNANSWERED ? tables.isFirstRequest(generation) : report.mayHaveEffect()) {
+      tables.permits[generation] = Permit.DECLINED;
+    }
+  }
+
   private void endOperation(Tables tables, Permit outcome) {
     if (contract.safety() == Safety.PROVIDER_KEYED) {
       tables.replace(Permit.ACCEPTED, outcome);
@@ -313,7 +343,9 @@ final class Transitions {
           || (assumed == Permit.ACCEPTED && report != Permit.APPLIED)) {
         return;
       }
-    } else if (exit.isAccepted() && (assumed == Permit.NOT_SENT || assumed == Permit.RULED_OUT)) {
+    } else if (exit.isAccepted()
+        && !tables.isReversed(generation)
+        && (assumed == Permit.NOT_SENT || assumed == Permit.RULED_OUT)) {
       boolean isHarmless = contract.safety() == Safety.IDEMPOTENT && hasSuccess(tables);
       tables.conflict |= !isHarmless && has(Rule.UNEXPECTED_EFFECT_IS_CONFLICT);
     }

@@ -228,6 +228,9 @@ final class WorkerSteps extends Steps {
             || next.isRestored,
         Invariant.NO_THIRD_EFFECT);
     next.effects = Math.min(2, next.effects + 1);
+    if (setup.has(Feature.REVERSALS) && next.tables.reversedGeneration == 0) {
+      next.reversibleGeneration = self.generation;
+    }
     exitWith(exit).apply(next, self);
   }
 
@@ -290,7 +293,7 @@ final class WorkerSteps extends Steps {
 
   private void countEvidence(State next, Actor self, Exit exit) {
     self.hasReported = true;
-    if (exit.isAccepted()) {
+    if (exit.isAccepted() && !next.tables.isReversed(self.generation)) {
       next.hasEvidence = true;
       next.reportedSuccesses =
           Math.min(2, next.reportedSuccesses + (exit == Exit.SUCCEEDED ? 1 : 0));

@@ -238,6 +238,17 @@ sealed interface Fact {
     }
   }
 
+  /** The provider has taken back the operation with this reference for good. */
+  record Reversal(Instant at, String reference) implements Fact {}
+
+  /**
+   * A success of a job whose stored effect is {@code yes}, whoever reported it.
+   *
+   * @param reference the provider's ID for the operation, if known
+   */
+  record CountedSuccess(Instant at, @Nullable String reference, boolean isByOperator)
+      implements Fact {}
+
   /** A lookup found no effect. */
   record EmptyLookup(Instant at, Answer answer) implements Fact {
 
@@ -245,7 +256,7 @@ sealed interface Fact {
     enum Answer {
       NOT_FOUND,
       RULED_OUT,
-      /** An operator's finding, or the provider's rejection. */
+      /** An operator's finding, or the provider's rejection or reversal. */
       DECISION
     }
   }

@@ -339,7 +339,9 @@ public enum Rule {
     Stream<? extends Fact> findViolations(WorkHistory work) {
       boolean isHandled =
           List.of("succeeded", "leased").contains(work.state()) || work.hasEvent("conflict");
-      return work.evidence("applied").filter(success -> !isHandled);
+      return work.evidence("applied")
+          .filter(
+              success -> !isHandled && !work.isReversedBefore(success.reference(), Instant.MAX));
     }
   },
 
@@ -368,7 +370,7 @@ public enum Rule {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       List<Completion> observed = work.lastCompletions();
-      long reports = work.eventsSinceFinish("outcome", "late_outcome", "resolve");
+      long reports = work.eventsSinceFinish("outcome", "late_outcome", "resolve", "reversed");
       long unknown = observed.stream().filter(each -> each.effect().equals("unknown")).count();
       boolean hasDuplicate =
           observed.size() > 1 + reports + Math.min(unknown, work.eventsSinceFinish("failover"))
@@ -515,6 +517,15 @@ public enum Rule {
     @Override
     Stream<? extends Fact> findViolations(WorkHistory work) {
       return work.repeatsAfter(Answer.RULED_OUT).skip(1);
+    }
+  },
+
+  /** Detects a job that has the effect {@code YES} although all its successes were reversed. */
+  REVERSAL_VOIDS_ITS_SUCCESSES("voids its successes") {
+    @Override
+    Stream<? extends Fact> findViolations(WorkHistory work) {
+      boolean isAllVoid = work.all(Fact.CountedSuccess.class).allMatch(work::isVoid);
+      return work.all(Fact.CountedSuccess.class).filter(success -> isAllVoid);
     }
   },
 

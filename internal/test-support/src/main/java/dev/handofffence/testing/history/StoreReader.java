@@ -142,10 +142,11 @@ final class StoreReader {
 
   private static final String EMPTY_LOOKUPS =
       """
-      SELECT *, CASE WHEN source = 'operator' OR kind = 'rejected' THEN 'DECISION'
+      SELECT *, CASE WHEN source = 'operator' OR kind IN ('rejected', 'reversed') THEN 'DECISION'
                      WHEN kind = 'not_found' THEN 'NOT_FOUND' ELSE 'RULED_OUT' END AS answer
       FROM durable.outcome
       WHERE kind IN ('not_found', 'absent', 'rejected') AND reference IS NULL AND source IN ('reconciler', 'operator')
+         OR kind = 'reversed'
       """;
 
   /** Selects the claims that may have sent. A late report replaces the one in the permit. */
@@ -158,6 +159,17 @@ final class StoreReader {
                                   AND o.source = 'worker'
                                 ORDER BY o.entry DESC LIMIT 1), p.report)) last (kind)
       WHERE last.kind <> 'not_sent'
+      """;
+
+  private static final String COUNTED_SUCCESSES =
+      """
+      SELECT s.*
+      FROM (SELECT scope_key, work_id, recorded_at, reference, source = 'operator' AS is_by_operator FROM durable.outcome WHERE kind = 'applied'
+            UNION ALL
+            SELECT scope_key, work_id, settled_at, reference, false FROM durable.permit WHERE report = 'applied') s
+      JOIN durable.work w USING (scope_key, work_id)
+      LEFT JOIN durable.dispatch d USING (scope_key, work_id)
+      WHERE coalesce(d.effect, w.effect, 'yes') = 'yes'
       """;
 
   private final Connection superuser;
@@ -217,6 +229,18 @@ final class StoreReader {
                     time(row, "granted_at"),
                     row.getInt("lease_generation"),
                     row.getBoolean("is_answered"))));
+    forEachRow(
+        "SELECT * FROM durable.outcome WHERE kind = 'reversed'",
+        row -> add(row, new Fact.Reversal(time(row, "recorded_at"), row.getString("reference"))));
+    forEachRow(
+        COUNTED_SUCCESSES,
+        row ->
+            add(
+                row,
+                new Fact.CountedSuccess(
+                    time(row, "recorded_at"),
+                    row.getString("reference"),
+                    row.getBoolean("is_by_operator"))));
     forEachRow(RECOVERIES, row -> add(row, recovered(row)));
     forEachRow(
         "SELECT * FROM durable.failover WHERE NOT sends_intact",

@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * All {@linkplain Fact facts} about one job, including those about its scope and its store. A fact
@@ -129,7 +130,23 @@ record WorkHistory(UUID id, List<Fact> facts) {
     return Stream.concat(
             evidence("applied").filter(success -> !isOverruledBefore(success, time)),
             evidence("accepted").filter(pending -> !isRuledOutBefore(pending, time)))
-        .filter(evidence -> evidence.at().isBefore(time));
+        .filter(evidence -> evidence.at().isBefore(time))
+        .filter(evidence -> !isReversedBefore(evidence.reference(), time));
+  }
+
+  /** Returns whether the store knew, before the given time, that an operation was taken back. */
+  boolean isReversedBefore(@Nullable String reference, Instant time) {
+    return all(Fact.Reversal.class)
+        .anyMatch(
+            reversal -> reversal.reference().equals(reference) && reversal.at().isBefore(time));
+  }
+
+  /**
+   * Returns whether a reversal voids a success. Only an operator can overrule an earlier reversal.
+   */
+  boolean isVoid(Fact.CountedSuccess success) {
+    return isReversedBefore(success.reference(), Instant.MAX)
+        && !(success.isByOperator() && isReversedBefore(success.reference(), success.at()));
   }
 
   /**
@@ -178,6 +195,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
   boolean isConflict(Evidence evidence) {
     if (evidence.is("rejected")
         || evidence.is("unanswered")
+        || isReversedBefore(evidence.reference(), evidence.at())
         || (evidence.is("accepted") && has(Fact.Rejected.class))) {
       return false;
     } else if (evidence.generation() == 0 && !mayHaveSentBefore(evidence.at())) {
@@ -482,7 +500,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
     Stream<Event> rejections =
         events("complete")
             .filter(event -> event.resultedIn("failed") || event.resultedIn("canceled"));
-    return Stream.concat(events("resolve", "reconcile"), rejections)
+    return Stream.concat(events("resolve", "reconcile", "reversed"), rejections)
         .anyMatch(event -> event.isBetween(from, until));
   }
 

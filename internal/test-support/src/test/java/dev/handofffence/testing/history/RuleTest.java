@@ -192,6 +192,10 @@ class RuleTest {
         sentThrice(Answer.DECISION));
     rule(Rule.RULED_OUT_COUNTS_ONCE, sentThrice(Answer.RULED_OUT), sentThrice(Answer.DECISION));
     rule(
+        Rule.REVERSAL_VOIDS_ITS_SUCCESSES,
+        reversed(),
+        reversed().and(new Fact.CountedSuccess(at(90), "debit", true)));
+    rule(
         Rule.REPEAT_FITS_THE_WINDOW,
         ambiguous("provider_keyed").and(permit(2, 2, "unresolved", 5_010, 5_100)),
         ambiguous("provider_keyed").and(permit(2, 2, "unresolved", 5_009, 5_100)));
@@ -417,6 +421,11 @@ class RuleTest {
             .and(permit(2, 2, secondState, 160, 200));
 
     assertThat(violates(Rule.AMBIGUOUS_EFFECT_IS_NOT_REPEATED, job)).isEqualTo(isViolation);
+  }
+
+  private static HistoryBuilder reversed() {
+    return succeeded("provider_keyed")
+        .and(new Fact.Reversal(at(50), "debit"), new Fact.CountedSuccess(at(60), "debit", false));
   }
 
   private static HistoryBuilder sentThrice(Answer second) {

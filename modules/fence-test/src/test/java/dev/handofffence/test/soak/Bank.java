@@ -109,12 +109,17 @@ record Bank(Shop shop) {
           operation.status = order.random.nextInt(3) > 0 ? Status.PAID : Status.DECLINED;
           announce(order, operation);
         }
-      } else if (shop.hasFaults && order.random.nextInt(60) == 0) {
+      } else if (shop.hasFaults && order.random.nextInt(isRecent(operation) ? 8 : 60) == 0) {
         operation.status = Status.REVERSED;
         shop.journal.count("reversals");
         announce(order, operation);
       }
     }
+  }
+
+  /** An early reversal races with the other reports about its operation. */
+  private boolean isRecent(Operation operation) {
+    return operation.createdAt.isAfter(shop.now().minus(Duration.ofMinutes(1)));
   }
 
   private void announce(Order order, Operation operation) {

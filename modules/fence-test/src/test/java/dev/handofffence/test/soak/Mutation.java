@@ -31,7 +31,8 @@ enum Mutation {
   NOT_FOUND_CLOSES_ATTEMPTS("lifecycle/Fact", "kind != Kind.NOT_FOUND || request.isLoss()", "true"),
   UNLIMITED_RULED_OUT("lifecycle/Lookup", "!ledger.wasRuledOutByReconciler()", "true"),
   NO_DUPLICATE_DETECTION("lifecycle/Conflicts", "conflicts.findDuplicates();", ""),
-  REVERSAL_NEEDS_A_REFERENCE(
+  REVERSAL_VOIDS_NO_SUCCESS("lifecycle/Operation", "&& outlasts(each, reversals)", ""),
+  DISPUTE_NEEDS_A_REFERENCE(
       "lifecycle/Ledger", "rejected.stream().anyMatch(each -> !each.isOfAttempt())", "false"),
   LOST_JOB_HAD_THE_SAME_DELAY(
       "lifecycle/Losses",

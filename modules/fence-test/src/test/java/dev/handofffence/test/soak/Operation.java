@@ -17,6 +17,8 @@ final class Operation {
     REVERSED
   }
 
+  static final String RETURN_CODE = "insufficient_funds";
+
   final String reference;
   final Request request;
 

@@ -86,6 +86,7 @@ final class Operator {
   private void noteRetry(Order order, WorkView job, WorkFilter filter) {
     shop.journal.log(order, "retried");
     shop.journal.count("retries");
+    order.hadOperator = true;
     shop.journal.require(
         (!job.isRejected() || filter.includesRejected())
             && (!order.isCanceled() || filter.includesCanceled()),
@@ -175,6 +176,7 @@ final class Operator {
     shop.journal.log(order, "%s: %s %s, %s".formatted(commands, finding, reference, result));
     if (result.changed() > 0) {
       shop.journal.count(commands);
+      order.hadOperator = true;
       shop.repeats.noteDecision(order);
       order.records.with(Status.REVERSED).stream()
           .filter(operation -> operation.reference.equals(reference))

@@ -143,6 +143,7 @@ final class Oracle {
     }
     noteManualClaim(order, before, job);
     checkEffect(order, job.effect(), "a list");
+    checkReversal(order, job);
     // An IDEMPOTENT job may omit the handoff, so it can be ambiguous without one.
     require(
         !job.isAmbiguous()
@@ -187,6 +188,46 @@ final class Oracle {
     }
   }
 
+  /** Notes that the store is told of a reversal as such. Any thread can call this method. */
+  void noteReversal(Order order, Operation operation) {
+    order.tell(told -> told.withReversal(operation).with(Mark.REVERSED, true));
+    shop.journal.countOnce(order, "reversals that were reported as such");
+  }
+
+  /** Whether the order's only operation is known to be reversed. */
+  private static boolean isReversed(Order order) {
+    return order.has(Mark.REVERSED) && order.records.all().size() == 1;
+  }
+
+  /** A reversal is no dispute, and ends a job that has no other request without a person. */
+  private void checkReversal(Order order, WorkView job) {
+    if (!isReversed(order) || order.hadOperator || job.state() == WorkState.LEASED) {
+      return;
+    }
+    boolean isOnlyRequest = order.attempts.get() == 1 && !order.mayHaveLostCommits;
+    if (order.namesOperations || isOnlyRequest) {
+      require(
+          openConflicts.stream()
+              .noneMatch(
+                  it ->
+                      it.work().key().equals(order.key)
+                          && it.kind() == WorkConflict.Kind.REJECTED_EFFECT),
+          order,
+          "a reversed operation is disputed");
+    }
+    if (isOnlyRequest) {
+      shop.journal.countOnce(order, "reversals of a job's only request");
+      require(
+          job.state().isTerminal() && job.effect() == Effect.NO,
+          order,
+          "a reversal did not end the job with NO");
+      require(
+          job.code().equals(Optional.of(Operation.RETURN_CODE)) || order.isCanceled(),
+          order,
+          "a reversed job lacks the bank's code");
+    }
+  }
+
   static String describe(WorkView job) {
     return job.state()
         + job.suspendReason().map(reason -> "/" + reason).orElse("")
@@ -215,6 +256,7 @@ final class Oracle {
   /** Checks a send whose handoff has just committed. Any thread can call this method. */
   void checkSend(Order order, boolean wasCanceledBeforeHandoff) {
     require(!wasCanceledBeforeHandoff, order, "sent after a cancellation");
+    require(!isReversed(order) || order.hadOperator, order, "sent after a reversal");
     require(
         order.told().filter(told -> shop.now().isBefore(told.startTime())).isEmpty(),
         order,

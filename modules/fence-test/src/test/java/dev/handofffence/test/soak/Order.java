@@ -1,5 +1,6 @@
 package dev.handofffence.test.soak;
 
+import dev.handofffence.Evidence;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -29,6 +30,12 @@ final class Order {
 
   /** Whether attempts and lookups report the references of successes and rejections. */
   final boolean namesOperations;
+
+  /**
+   * Whether a reversal is reported as such. Otherwise it looks like a rejection, which is a
+   * dispute.
+   */
+  final boolean reportsReversals;
 
   /** The limits that apply to the order, the earliest first. */
   final Set<KnownLimit> limits = new CopyOnWriteArraySet<>();
@@ -62,6 +69,9 @@ final class Order {
   /** Whether a handoff callback has ever allowed the charge. */
   volatile boolean wasAuthorized;
 
+  /** Whether an operator has retried, resolved or corrected the job. */
+  volatile boolean hadOperator;
+
   /** False while no crash, failover or replay period can have affected the order's job. */
   volatile boolean mayHaveLostCommits = true;
 
@@ -79,6 +89,7 @@ final class Order {
     this.records = new Records(id);
     this.random = new Random(seed);
     this.namesOperations = random.nextInt(3) > 0;
+    this.reportsReversals = random.nextInt(3) > 0;
     this.vouching = Shop.pick(List.of(Reconciler.Vouching.values()), random);
   }
 
@@ -104,6 +115,13 @@ final class Order {
 
   boolean isCanceled() {
     return told().filter(Told::canceled).isPresent();
+  }
+
+  /** Returns an operation's status as a webhook or lookup reports it, without the reference. */
+  Evidence<String> outcomeOf(Operation operation) {
+    return reportsReversals && operation.status == Operation.Status.REVERSED
+        ? Evidence.reversed(Operation.RETURN_CODE)
+        : operation.outcome();
   }
 
   boolean isPaid() {

@@ -88,7 +88,7 @@ record Reconciler(Shop shop, Endpoint endpoint) implements WorkReconciler<String
   }
 
   private Evidence<String> describe(Order order, Operation operation) {
-    Evidence<String> outcome = operation.outcome();
+    Evidence<String> outcome = order.outcomeOf(operation);
     if (operation.status == Status.PROCESSING) {
       if (!order.namesOperations) {
         return outcome;
@@ -100,8 +100,13 @@ record Reconciler(Shop shop, Endpoint endpoint) implements WorkReconciler<String
     } else {
       operation.wasFoundRejected = true;
       shop.repeats.noteDecision(order);
+      if (outcome.isReversed() && order.deployment.endpoints.size() == 1) {
+        shop.oracle.noteReversal(order, operation);
+      }
     }
-    return order.namesOperations ? outcome.reference(operation.reference) : outcome;
+    return order.namesOperations || outcome.isReversed()
+        ? outcome.reference(operation.reference)
+        : outcome;
   }
 
   /** Returns the requests that a search still misses after the declared delay. */

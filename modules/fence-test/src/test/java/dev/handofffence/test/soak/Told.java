@@ -33,6 +33,8 @@ record Told(
     REPORTED_LATE,
     /** A conflict has disputed a success since the effect was last known. */
     DISPUTED,
+    /** The provider has reported a reversal as such. */
+    REVERSED,
     /** A conflict has reported a second charge. */
     DUPLICATE_REPORTED
   }

@@ -26,7 +26,7 @@ final class Webhooks {
 
   private record Event(Order order, Operation operation, Status status, Evidence<String> outcome) {
     Event(Order order, Operation operation) {
-      this(order, operation, operation.status, operation.outcome());
+      this(order, operation, operation.status, order.outcomeOf(operation));
     }
   }
 
@@ -107,10 +107,14 @@ final class Webhooks {
 
   private static SettlementLine line(Event event, boolean hasKey) {
     String reference = event.operation().reference;
-    SettlementLine line =
-        event.status() == Status.PAID
-            ? SettlementLine.applied(reference)
-            : SettlementLine.rejected(reference, "declined");
+    SettlementLine line;
+    if (event.status() == Status.PAID) {
+      line = SettlementLine.applied(reference);
+    } else if (event.outcome().isReversed()) {
+      line = SettlementLine.reversed(reference, Operation.RETURN_CODE);
+    } else {
+      line = SettlementLine.rejected(reference, "declined");
+    }
     return hasKey ? line.providerKey(event.operation().request.providerKey()) : line;
   }
 
@@ -124,6 +128,12 @@ final class Webhooks {
       event.order().tell(told -> told.withSuccess(operation));
     } else if (foundJob && event.status() == Status.REVERSED) {
       event.order().tell(told -> told.withReversal(operation));
+    }
+    if (event.outcome().isReversed()) {
+      shop.repeats.noteDecision(event.order());
+      if (foundJob) {
+        shop.oracle.noteReversal(event.order(), operation);
+      }
     }
   }
 }
