@@ -115,6 +115,7 @@ class BatchCallbackTest {
     assertRecordedOnce(1);
   }
 
+  @Tag("slow")
   @Test
   void eventsOfOtherProcesses_areBatchedToo() {
     enqueue(contract, "a");

@@ -54,6 +54,7 @@ import org.junit.jupiter.api.Timeout;
  * Also tests that a callback or reconciler that hangs does not block other contracts or scopes.
  */
 @Timeout(300)
+@Tag("slow")
 class CallFailuresTest {
 
   private static final AuditInfo AUDIT = AuditInfo.reason("the bug is fixed");
@@ -325,7 +326,6 @@ class CallFailuresTest {
   }
 
   @Test
-  @Tag("slow")
   void retryDuringAMigration_isRefusedLikeOtherCommands() throws SQLException {
     UUID work = canceledWithoutAWorker();
     makeOverdue(work);
@@ -410,7 +410,6 @@ class CallFailuresTest {
   }
 
   @Test
-  @Tag("slow")
   void hungReconcilers_timeOutAndDoNotBlockAnotherContract() throws Exception {
     WorkContract<String, String> hanging =
         Declarations.withLenientBreaker(

@@ -38,6 +38,7 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -259,6 +260,7 @@ class ExceptionMappingTest {
     assertThat(run(adapter(lost.getClass(), exit, lost)).effect()).isEqualTo(Effect.NO);
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @FieldSource("WITHOUT_EFFECT")
   void wrappedLostConnection_isAmbiguousForEveryExitWithoutEffect(WorkExit<String> exit) {

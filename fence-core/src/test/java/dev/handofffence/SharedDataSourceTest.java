@@ -17,6 +17,7 @@ import javax.sql.DataSource;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
@@ -27,6 +28,7 @@ import org.springframework.transaction.support.TransactionTemplate;
  * Tests data sources that are pooled, transaction-aware, routed by tenant or shared with another
  * application.
  */
+@Tag("slow")
 class SharedDataSourceTest {
 
   @AutoClose private final EnqueueFixture fixture = new EnqueueFixture();

@@ -16,6 +16,7 @@ import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -88,6 +89,7 @@ class SingleRoleTest {
     assertThat(operator.counts()).hasSize(3).allMatch(count -> count.count() == 1);
   }
 
+  @Tag("slow")
   @Test
   void storeWithANewOwner_runsItsJobs() {
     WorkContract<String, String> contract = Application.contract(ProviderSafety.IDEMPOTENT);

@@ -90,6 +90,7 @@ class PlainFlywayTest {
     assertThat(store.rotateEpoch(AuditInfo.reason("restore").actor("olga"))).isNotEqualTo(epoch);
   }
 
+  @Tag("slow")
   @Test
   void flyway_upgradesAStoreThatDeployCreated(@TempDir Path newMigrations) throws IOException {
     store.deploy();
@@ -105,6 +106,7 @@ class PlainFlywayTest {
     assertThat(store.deploy().check()).isEmpty();
   }
 
+  @Tag("slow")
   @Test
   void secondHistoryTable_isRefusedWithTheSettingsToUse() {
     store.deploy();
@@ -124,6 +126,7 @@ class PlainFlywayTest {
     assertThat(application().load().info().all()).allMatch(m -> m.getState().isResolved());
   }
 
+  @Tag("slow")
   @Test
   void deploy_upgradesAHistorySharedWithTheApplication(@TempDir Path appMigrations)
       throws IOException {
@@ -142,6 +145,7 @@ class PlainFlywayTest {
     assertThat(shared.migrate().migrationsExecuted).isZero();
   }
 
+  @Tag("slow")
   @Test
   void storeWithoutAHistoryTable_isOnlyValidated() {
     library(Map.of()).load().migrate();
@@ -152,6 +156,7 @@ class PlainFlywayTest {
     assertThatThrownBy(store::deploy).hasMessageContaining("service_grant: the view is missing");
   }
 
+  @Tag("slow")
   @Test
   void existingSchema_needsNoCreatePrivilegeOnTheDatabase() {
     db.execute("CREATE SCHEMA durable");

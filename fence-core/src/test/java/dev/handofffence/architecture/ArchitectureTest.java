@@ -12,6 +12,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import dev.handofffence.CancellationSource;
@@ -51,6 +52,7 @@ import org.jooq.Name;
 import org.jooq.impl.DSL;
 
 /** Enforces package dependencies and responsibilities. */
+@ArchTag("slow")
 @AnalyzeClasses(
     packages = "dev.handofffence",
     importOptions = ArchitectureTest.ProductionClasses.class)

@@ -44,6 +44,7 @@ import java.util.stream.IntStream;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -259,6 +260,7 @@ class EncryptionTest {
   }
 
   /** A provider that deduplicates gives two attempts the same result. Another one is a conflict. */
+  @Tag("slow")
   @ParameterizedTest
   @ValueSource(strings = {"receipt", "another receipt"})
   void resultsOfTwoAttempts_areComparedAcrossARotation(String lateResult) throws Exception {
@@ -280,6 +282,7 @@ class EncryptionTest {
         .isEqualTo(lateResult.equals("receipt") ? List.of() : List.of(lateResult));
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @ValueSource(strings = {"", "ff4846", "ff484650", "ff48465000", "ff4846450000000100aabb"})
   void bytesThatLookEncrypted_areReadBackUnchanged(String hex) {

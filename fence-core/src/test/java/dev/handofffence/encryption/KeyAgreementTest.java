@@ -24,11 +24,13 @@ import java.util.stream.Collectors;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that keys are compared with those of the live workers before they are used. */
+@Tag("slow")
 class KeyAgreementTest {
 
   private static final WorkContract<String, String> CHARGE =

@@ -25,12 +25,14 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what someone can do who writes to an encrypted store without having its keys. */
+@Tag("slow")
 class TamperingTest {
 
   private static final WorkContract<String, String> CHARGE = contract("charge");

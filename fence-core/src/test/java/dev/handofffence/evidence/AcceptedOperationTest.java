@@ -19,12 +19,14 @@ import dev.handofffence.WorkState;
 import dev.handofffence.operator.CommandResult;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests that an operation that the provider has accepted stays open until its own outcome is known.
  */
+@Tag("slow")
 class AcceptedOperationTest {
 
   @AutoClose private final Shop shop = new Shop();

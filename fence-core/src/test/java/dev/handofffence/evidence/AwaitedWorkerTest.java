@@ -16,11 +16,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests "not found" while the sender is a running worker. Also runs behind a pooler. */
 @Timeout(300)
+@Tag("slow")
 class AwaitedWorkerTest {
 
   private final Shop shop = new Shop();

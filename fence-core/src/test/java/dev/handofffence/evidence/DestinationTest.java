@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -62,6 +63,7 @@ class DestinationTest {
     assertWaitsWithOneCharge();
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({
     "RECONCILE_BEFORE_RETRY, NOT_FOUND",
@@ -99,6 +101,7 @@ class DestinationTest {
     assertWaitsWithOneCharge();
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @EnumSource(names = {"PROVIDER_KEYED", "RECONCILE_BEFORE_RETRY"})
   void attemptThatAFailoverLost_isNotRepeatedAtAnotherProvider(ProviderSafety safety) {
@@ -115,6 +118,7 @@ class DestinationTest {
     assertWaitsWithOneCharge();
   }
 
+  @Tag("slow")
   @Test
   void attemptThatLostItsLease_isNotRepeatedAtAnotherProvider() {
     deploy(PROVIDER_KEYED, FIRST_PROVIDER);
@@ -129,6 +133,7 @@ class DestinationTest {
     assertPaidAtTheFirstBank();
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @EnumSource(names = {"WEBHOOK", "SETTLEMENT"})
   void successAtTheFormerProvider_finishesTheJob(Channel channel) {
@@ -143,6 +148,7 @@ class DestinationTest {
     assertPaidAtTheFirstBank();
   }
 
+  @Tag("slow")
   @Test
   void returnToTheFirstProvider_finishesTheJob() {
     shop.reconciles = true;
@@ -158,6 +164,7 @@ class DestinationTest {
     assertPaidAtTheFirstBank();
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @EnumSource(names = {"PROVIDER_KEYED", "RECONCILE_BEFORE_RETRY"})
   void anotherAccount_isAnotherDestination(ProviderSafety safety) {
@@ -192,6 +199,7 @@ class DestinationTest {
     assertWaitsWithOneCharge();
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({"PROVIDER_KEYED, true", "PROVIDER_KEYED, false", "RECONCILE_BEFORE_RETRY, true"})
   void newNameForTheSameDestination_finishesTheJob(ProviderSafety safety, boolean hadProvider) {
@@ -221,6 +229,7 @@ class DestinationTest {
     assertPaidAtTheFirstBank();
   }
 
+  @Tag("slow")
   @Test
   void jobsWithoutAnOpenRequest_moveToTheNewProvider() {
     deploy(PROVIDER_KEYED, FIRST_PROVIDER);

@@ -19,12 +19,14 @@ import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that evidence which arrives before its job counts, whatever its source and sign. */
+@Tag("slow")
 class EvidenceWithoutAJobTest {
 
   @AutoClose private final Shop shop = new Shop();

@@ -25,6 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -32,6 +33,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Tests that a stalled attempt's report means the same for a job that is kept, purged or erased.
  * The retries name no reference, so that only the job's facts tell the operations apart.
  */
+@Tag("slow")
 class ForgottenFactsTest {
 
   enum Fate {

@@ -21,6 +21,7 @@ import dev.handofffence.operator.WorkConflict;
 import java.time.Duration;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -29,6 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Tests an attempt that freezes before its request, loses its lease and sends the request
  * afterward.
  */
+@Tag("slow")
 class FrozenAttemptTest {
 
   @AutoClose private final Shop shop = new Shop();

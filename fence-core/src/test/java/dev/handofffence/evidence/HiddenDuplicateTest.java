@@ -20,6 +20,7 @@ import java.sql.SQLException;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -29,6 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests that a second charge gets a conflict however it first shows: in an operator's finding, when
  * a loss is dismissed, or together with another contradiction.
  */
+@Tag("slow")
 class HiddenDuplicateTest {
 
   @AutoClose private final Shop shop = new Shop();

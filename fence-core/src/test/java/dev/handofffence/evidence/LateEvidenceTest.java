@@ -16,6 +16,7 @@ import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkHistoryEntry;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -56,6 +57,7 @@ class LateEvidenceTest {
     assertThat(payment.work().result()).contains("ch_1");
   }
 
+  @Tag("slow")
   @Test
   void lateSuccess_stopsTheNextHandoff() {
     Payment payment = new Payment(STORE, ProviderSafety.RECONCILE_BEFORE_RETRY);
@@ -117,6 +119,7 @@ class LateEvidenceTest {
         .endsWith("late_outcome", "conflict", "acknowledge");
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({"true, NO, 2", "false, UNKNOWN, 1"})
   void failedJobWithALatePendingOutcome_isResentOnlyAfterItsRejection(
@@ -164,6 +167,7 @@ class LateEvidenceTest {
     assertThat(payment.conflictKinds()).containsExactly(WorkConflict.Kind.DUPLICATE_EFFECT);
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({"PROVIDER_KEYED, ch_1, 0", "PROVIDER_KEYED, ch_2, 1", "IDEMPOTENT, ch_2, 0"})
   void repeatedSend_conflictsOnlyIfTheProviderDidNotDeduplicate(

@@ -27,6 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that a reconciler's lookups obey flow control. */
+@Tag("slow")
 class LookupFlowTest {
 
   private static final AuditInfo AUDIT = AuditInfo.reason("incident");
@@ -78,7 +79,6 @@ class LookupFlowTest {
   }
 
   @Test
-  @Tag("slow")
   void backgroundWorker_continuesAsTheRateAllows() {
     flow.overrideLimit(BANK, Limit.rate(1, Duration.ofSeconds(1)), AUDIT);
 

@@ -21,6 +21,7 @@ import dev.handofffence.evidence.Bank.Operation;
 import dev.handofffence.evidence.Shop.Notification;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -29,6 +30,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /**
  * Tests that a job is never reported as having no effect if a failover may have lost its charge.
  */
+@Tag("slow")
 class LostAttemptTest {
 
   @AutoClose private final Shop shop = new Shop();

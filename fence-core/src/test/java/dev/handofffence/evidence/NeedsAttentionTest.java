@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -79,6 +80,7 @@ class NeedsAttentionTest {
     NEVER_RUN
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @EnumSource
   void lookupsThatSettleNothing_needAttentionSixHoursAfterTheDelay(Lookups lookups) {
@@ -109,6 +111,7 @@ class NeedsAttentionTest {
     assertThat(shop.view(ORDER).nextLookupAt()).isPresent();
   }
 
+  @Tag("slow")
   @Test
   void jobThatKeepsRepeating_needsAttentionAfterADay() {
     shop.enqueue(ORDER);
@@ -137,6 +140,7 @@ class NeedsAttentionTest {
     resume.accept(Reply.PAY);
   }
 
+  @Tag("slow")
   @Test
   void disputedSuccess_needsAttentionUntilItIsResolved() {
     shop.attempt(ORDER, Reply.PAY);
@@ -159,6 +163,7 @@ class NeedsAttentionTest {
     assertJob(WorkStatus.FAILED, false);
   }
 
+  @Tag("slow")
   @Test
   void resolvedReversalThatAFailoverPutsInDoubt_leavesTheAlertToTheFailover() {
     shop.attempt(ORDER, Reply.PAY);
@@ -186,6 +191,7 @@ class NeedsAttentionTest {
     assertJob(WorkStatus.SUCCEEDED, true);
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({
     "RECONCILE_BEFORE_RETRY, before the payment",
@@ -223,6 +229,7 @@ class NeedsAttentionTest {
     assertJob(WorkStatus.SUCCEEDED, false);
   }
 
+  @Tag("slow")
   @Test
   void finishedJobWithAnOpenRequest_isNotPurgedUntilItIsResolved() {
     shop.deploy(ProviderSafety.IDEMPOTENT);

@@ -32,6 +32,7 @@ import java.util.function.Consumer;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -79,6 +80,7 @@ class NotFoundTest {
     assertThat(shop.state(ORDER)).isEqualTo(SUCCEEDED);
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void unboundedDelay_neverRulesOutARequest(boolean findsADecline) {
@@ -135,6 +137,7 @@ class NotFoundTest {
     assertReadyAfter(Duration.ofDays(2));
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @EnumSource(names = {"PAY", "PAY_THEN_TIME_OUT", "TIME_OUT", "UNAVAILABLE"})
   void frozenSender_isAwaitedForAsLongAsItIsConnected(Reply reply) {
@@ -162,6 +165,7 @@ class NotFoundTest {
   }
 
   /** Nobody knows when the sender died, so the delay starts when a lookup first misses it. */
+  @Tag("slow")
   @Test
   void deadSender_isGivenUpOneDelayAfterItWasSeenToBeGone() {
     killInSend();
@@ -206,6 +210,7 @@ class NotFoundTest {
     assertReadyAfter(DELAY);
   }
 
+  @Tag("slow")
   @Test
   void earlierFrozenAttempt_isAwaitedAlthoughTheLastOneReportedBack() {
     shop.deploy(Shop.contract(PROVIDER_KEYED).retryPolicy(RetryPolicy.maxAttempts(1)));
@@ -240,6 +245,7 @@ class NotFoundTest {
     assertThat(shop.state(ORDER)).isEqualTo(SUCCEEDED);
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void stoppedJob_isCanceledOnlyAfterItsSenderHasReported(boolean disablesScope) {
@@ -277,6 +283,7 @@ class NotFoundTest {
     assertThat(shop.bank.requests(ORDER)).isZero();
   }
 
+  @Tag("slow")
   @Test
   void afterAFailover_oldAndNewJobsRunWithoutAnOperator() {
     shop.ifAbsent = Evidence.notFound();

@@ -24,6 +24,7 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -91,6 +92,7 @@ class OpenConflictTest {
     assertDisputed();
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void lineThatAnOperatorHasOverruled_isContradictedAndRaisesOneConflict(boolean isPaid) {
@@ -110,6 +112,7 @@ class OpenConflictTest {
     assertThat(payment.conflicts()).isEmpty();
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({
     "lookup, true",

@@ -20,11 +20,13 @@ import dev.handofffence.operator.WorkConflict;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests that evidence about one operation is never mistaken for evidence about another. */
+@Tag("slow")
 class OperationIdentityTest {
 
   @AutoClose private final Shop shop = new Shop();

@@ -15,11 +15,13 @@ import dev.handofffence.evidence.Shop.Notification;
 import dev.handofffence.operator.WorkConflict;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests the reports of attempts and lookups that arrive after their job has moved on. */
+@Tag("slow")
 class OvertakenReportTest {
 
   @AutoClose private final Shop shop = new Shop();

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -83,6 +84,7 @@ class PendingLookupTest {
     assertThat(shop.view(ORDER).suspendReason()).contains(SuspendReason.AWAITING_OUTCOME);
   }
 
+  @Tag("slow")
   @Test
   void lateExitOfTheAttempt_keepsTheTimeout() {
     shop.deploy(Shop.contract(ProviderSafety.PROVIDER_KEYED));
@@ -127,6 +129,7 @@ class PendingLookupTest {
     assertThat(shop.bank.operations(ORDER)).hasSize(1);
   }
 
+  @Tag("slow")
   @Test
   void anotherDestination_cannotRejectTheOperation() {
     startDebit();
@@ -140,6 +143,7 @@ class PendingLookupTest {
     assertThat(shop.state(ORDER)).isEqualTo(PENDING);
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @EnumSource
   void secondOperation_isADuplicateUnlessItWasDeclined(Bank.Status other) {

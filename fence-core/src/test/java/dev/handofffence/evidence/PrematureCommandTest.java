@@ -17,11 +17,13 @@ import java.time.Instant;
 import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests commands on jobs that are right to wait. */
+@Tag("slow")
 class PrematureCommandTest {
   private static final List<Evidence<String>> NO_EFFECT =
       List.of(Evidence.ruledOut(), Evidence.rejected("declined"));

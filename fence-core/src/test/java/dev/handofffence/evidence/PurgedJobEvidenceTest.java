@@ -19,12 +19,14 @@ import dev.handofffence.operator.WorkConflict;
 import java.time.Duration;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests that a purged job still tells its operations apart. */
+@Tag("slow")
 class PurgedJobEvidenceTest {
 
   @AutoClose private final Shop shop = new Shop();

@@ -17,9 +17,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Reads jobs that no worker has reviewed yet, and compares the answers with those of commands. */
+@Tag("slow")
 class ReadersAgreeTest {
   @AutoClose private final Shop shop = new Shop();
 

@@ -13,6 +13,7 @@ import dev.handofffence.operator.AuditInfo;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests jobs with several operations, of which the provider rejects one and applies another. The
  * rejection must not hide the effect of the other operation.
  */
+@Tag("slow")
 class RejectedOperationTest {
 
   private static final Evidence<String> DECLINED = Evidence.rejected("declined");

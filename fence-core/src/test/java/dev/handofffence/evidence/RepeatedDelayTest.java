@@ -12,6 +12,7 @@ import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Tests requests that an application repeats after a failover has lost their jobs. The lost job had
  * no delay and has charged the customer, but the repeated request has a start time.
  */
+@Tag("slow")
 class RepeatedDelayTest {
 
   @AutoClose private final Shop shop = new Shop();

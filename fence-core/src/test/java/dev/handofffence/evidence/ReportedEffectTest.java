@@ -30,6 +30,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -93,6 +94,7 @@ class ReportedEffectTest {
     assertThat(shop.callbacks(ORDER)).hasSize(1);
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({
     "IDEMPOTENT, UNKNOWN",
@@ -149,6 +151,7 @@ class ReportedEffectTest {
     assertThat(shop.callbacks("other")).containsExactly(new Notification(SUCCEEDED, Effect.YES));
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({
     "RECONCILE_BEFORE_RETRY, TIME_OUT, reconciliation_required",
@@ -186,6 +189,7 @@ class ReportedEffectTest {
     assertEffectEverywhere(effect);
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @EnumSource(names = {"READY", "FAILED", "CANCELED"})
   void effectAfterAFailover_isUnknownEverywhereBeforeAndAfterAWorkerRuns(WorkState state) {
@@ -209,6 +213,7 @@ class ReportedEffectTest {
     assertThat(shop.bank.charges(ORDER)).isOne();
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void callbackThatWaitedDuringAFailover_isFollowedByAnotherOnceTheEffectIsKnown(

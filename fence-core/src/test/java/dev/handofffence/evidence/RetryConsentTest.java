@@ -23,11 +23,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests what an operator agrees to by retrying jobs. A search filter never implies consent. */
+@Tag("slow")
 class RetryConsentTest {
 
   @AutoClose private final Shop shop = new Shop();

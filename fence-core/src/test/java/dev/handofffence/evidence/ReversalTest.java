@@ -20,6 +20,7 @@ import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.WorkConflict;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -41,6 +42,7 @@ class ReversalTest {
     REPEATED_BY_A_WEBHOOK
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({
     "RECONCILE_BEFORE_RETRY, FIRST_ATTEMPT, WEBHOOK",
@@ -120,6 +122,7 @@ class ReversalTest {
   }
 
   /** A is the attempt's answer, S the webhook of the success, D a decline and R the reversal. */
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({
     "ACCEPT, ASR",
@@ -150,6 +153,7 @@ class ReversalTest {
     assertThat(shop.bank.requests(ORDER)).isOne();
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({
     "RECONCILE_BEFORE_RETRY, FOUND_BY_A_LOOKUP",
@@ -202,6 +206,7 @@ class ReversalTest {
     assertThat(shop.bank.requests(ORDER)).isOne();
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({
     "PAY, true, YES",
@@ -235,6 +240,7 @@ class ReversalTest {
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
   }
 
+  @Tag("slow")
   @Test
   void onlyALaterCorrection_overridesAReversal() {
     shop.attempt(ORDER, Reply.ACCEPT);
@@ -265,6 +271,7 @@ class ReversalTest {
     assertThat(shop.store.operator().failingCalls(shop.byId(ORDER), 1)).hasSize(1);
   }
 
+  @Tag("slow")
   @Test
   void chargebackOfADebitThatWasCollectedAgain_isListed() {
     shop.attempt(ORDER, Reply.ACCEPT);

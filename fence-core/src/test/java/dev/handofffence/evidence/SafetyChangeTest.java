@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -120,6 +121,7 @@ class SafetyChangeTest {
     assertThat(shop.state(ORDER)).isEqualTo(SUCCEEDED);
   }
 
+  @Tag("slow")
   @Test
   void lostAttempt_keepsTheSafetyOfItsOwnWorker() {
     shop.enqueue(ORDER);
@@ -135,6 +137,7 @@ class SafetyChangeTest {
   }
 
   /** The windows and the delay before the repeat are in hours. */
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({
     "24, 24, 3, 4, SUSPENDED",

@@ -210,6 +210,7 @@ class SettlementTest {
     assertThat(bank.requests("order")).isOne();
   }
 
+  @Tag("slow")
   @Test
   void chargeOfAJobThatAFailoverLost_isForeignUntilTheJobIsEnqueuedAgain() {
     shop.deploy(ProviderSafety.RECONCILE_BEFORE_RETRY);
@@ -325,6 +326,7 @@ class SettlementTest {
     assertThat(settlements.foreignOperations()).hasSize(1);
   }
 
+  @Tag("slow")
   @Test
   void scopeContractAndPeriod_limitWhatIsExpectedAndMatched() {
     var refund = WorkContract.of("refund", String.class, String.class, ProviderSafety.IDEMPOTENT);

@@ -28,11 +28,13 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Combinations of evidence, data loss and retention, judged by the bank's ledger. */
+@Tag("slow")
 class SiblingEvidenceTest {
   private static final AuditInfo AUDIT = AuditInfo.reason("checked").actor("anna");
 

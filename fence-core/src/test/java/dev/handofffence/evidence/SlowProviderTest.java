@@ -36,6 +36,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -67,6 +68,7 @@ class SlowProviderTest {
         };
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({"1, 15", "20, 30"})
   void queuedTransfers_arePaidOnceWithoutAnOperator(int queued, int minutes) {
@@ -109,6 +111,7 @@ class SlowProviderTest {
     assertThat(shop.bank.requests(ORDER)).isOne();
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @EnumSource(names = {"PROVIDER_KEYED", "IDEMPOTENT"})
   void repeatableAttempt_staysOpenAndCanBeRetried(ProviderSafety safety) {
@@ -187,6 +190,7 @@ class SlowProviderTest {
     assertThat(shop.view(ORDER).needsAttention()).isTrue();
   }
 
+  @Tag("slow")
   @Test
   void ruledOut_isNotUsedUpByLossesOrEmptyLookups() {
     shop.ifAbsent = Evidence.ruledOut();
@@ -203,6 +207,7 @@ class SlowProviderTest {
     assertPaidOnce();
   }
 
+  @Tag("slow")
   @Test
   void ruledOut_isNotRenewedByFailoversOrOperators() {
     shop.ifAbsent = Evidence.ruledOut();
@@ -226,6 +231,7 @@ class SlowProviderTest {
     EXPIRED_KEY
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @EnumSource
   void declineThatCanBelongToAnEarlierRequest_leavesTheAttemptOpen(Earlier earlier) {
@@ -281,6 +287,7 @@ class SlowProviderTest {
     DISABLED_SCOPE
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @EnumSource
   void jobThatStops_doesNotReportNo(Stop stop) {
@@ -315,6 +322,7 @@ class SlowProviderTest {
     assertPaidOnce();
   }
 
+  @Tag("slow")
   @Test
   void declineThatALookupFoundEarlier_doesNotAnswerTheRetry() {
     shop.attempt(ORDER, PAY_THEN_TIME_OUT, PAY_THEN_TIME_OUT);
@@ -335,6 +343,7 @@ class SlowProviderTest {
     assertThat(shop.bank.charges(ORDER)).isOne();
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @EnumSource(names = {"PAID", "DECLINED"})
   void pendingJob_isLookedUpDailyAndNeverResent(Bank.Status outcome) {
@@ -360,6 +369,7 @@ class SlowProviderTest {
     assertThat(shop.view(ORDER).needsAttention()).isTrue();
   }
 
+  @Tag("slow")
   @Test
   void severalOperations_needReferencesAndAReconciler() {
     shop.attempt(ORDER, TIME_OUT);

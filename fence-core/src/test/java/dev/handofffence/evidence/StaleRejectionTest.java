@@ -18,6 +18,7 @@ import dev.handofffence.evidence.Shop.Notification;
 import java.time.Duration;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests that a rejection does not rule out a request that it is not about. In each test, the bank
  * declines an order, and the request of an operator's retry is then delayed on its way.
  */
+@Tag("slow")
 class StaleRejectionTest {
 
   /** Long enough for the first lookup, and much shorter than the default "not found" delay. */

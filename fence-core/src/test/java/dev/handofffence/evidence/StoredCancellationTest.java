@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -67,6 +68,7 @@ class StoredCancellationTest {
     assertThat(shop.details(ORDER).history()).anyMatch(each -> each.event().startsWith("cancel"));
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({
     "IDEMPOTENT, true",
@@ -147,6 +149,7 @@ class StoredCancellationTest {
     assertThat(shop.bank.charges(ORDER)).isZero();
   }
 
+  @Tag("slow")
   @Test
   void secondCancellation_countsAfterTheFirstWasOverridden() {
     shop.fail(ORDER);
@@ -163,6 +166,7 @@ class StoredCancellationTest {
     assertThat(shop.bank.charges(ORDER)).isZero();
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void canceledAndRejectedJob_needsBothOptions(boolean canceledFirst) {
@@ -187,6 +191,7 @@ class StoredCancellationTest {
     assertThat(shop.bank.charges(ORDER)).isOne();
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @EnumSource
   void disablingAScope_cancelsOnlyJobsWithoutAnEffect(ProviderSafety safety) {

@@ -12,10 +12,12 @@ import dev.handofffence.operator.WorkFilter;
 import java.time.Duration;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A success that arrives after an epoch rotation finishes its job, even in a disabled scope. */
+@Tag("slow")
 class SuccessInAnOldEpochTest {
 
   private static final AuditInfo AUDIT = AuditInfo.reason("test");

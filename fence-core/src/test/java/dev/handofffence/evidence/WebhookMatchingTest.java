@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -91,6 +92,7 @@ class WebhookMatchingTest {
     assertThat(shop.details(ORDER).permits()).hasSize(1);
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @EnumSource
   void foreignWebhooks_changeNothingAfterAnAttempt(Reply reply) {
@@ -109,6 +111,7 @@ class WebhookMatchingTest {
     assertThat(shop.conflicts(ORDER)).isEmpty();
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @EnumSource
   void successThatNoAttemptExplains_stopsTheJobUntilItIsResolved(ProviderSafety safety) {
@@ -140,6 +143,7 @@ class WebhookMatchingTest {
     assertThat(shop.effect(ORDER)).isNotEqualTo(Effect.NO);
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @ValueSource(ints = {0, 6})
   void successBeforeTheEnqueue_countsWhenTheJobAppears(int days) throws SQLException {
@@ -154,6 +158,7 @@ class WebhookMatchingTest {
     assertStoppedByAnUnexpectedEffect();
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({
     "BY_PROVIDER_KEY, PAID, SUCCEEDED, YES",
@@ -174,6 +179,7 @@ class WebhookMatchingTest {
     assertThat(shop.conflicts(ORDER)).isEmpty();
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @EnumSource
   void successOfALostJob_finishesItsRepeatedEnqueue(ProviderSafety safety) {
@@ -192,6 +198,7 @@ class WebhookMatchingTest {
   }
 
   /** A failover loses Alice's order, and the application's sequence gives its number to Bob. */
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({
     "PROVIDER_KEYED, BY_PROVIDER_KEY, true",
@@ -225,6 +232,7 @@ class WebhookMatchingTest {
     assertThat(shop.conflicts("42/bob")).isEmpty();
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @EnumSource(names = {"WEBHOOK", "SETTLEMENT"})
   void twoChargesBeforeTheJob_stopItUntilAPersonResolvesIt(Shop.Channel channel)

@@ -33,6 +33,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -83,6 +84,7 @@ class FailoverRecoveryTest {
     assertThat(charges).containsExactly(1, 1, 2);
   }
 
+  @Tag("slow")
   @Test
   void cancellationBeforeAWorkerConnects_finishesOnlyJobsThatCouldNotHaveRun() {
     merchant.enqueue("due");
@@ -106,6 +108,7 @@ class FailoverRecoveryTest {
     assertThat(merchant.states("order")).containsOnly(SUSPENDED);
   }
 
+  @Tag("slow")
   @Test
   void expiredIdempotencyWindow_preventsTheResendUntilNoDataLossIsConfirmed() {
     merchant.enqueue("order");
@@ -143,6 +146,7 @@ class FailoverRecoveryTest {
     assertThat(operator.failovers().list().get(0).isLossless()).isFalse();
   }
 
+  @Tag("slow")
   @Test
   void retryOfAJobThatFinishedBeforeTheFailover_isAmbiguous() {
     merchant.enqueue("order");
@@ -161,6 +165,7 @@ class FailoverRecoveryTest {
    * The former primary may have granted leases that the failover lost. To avoid reusing their
    * generations, the next claim skips 1,000 generations.
    */
+  @Tag("slow")
   @Test
   void jobThatIsLeasedAtTheFailover_skipsLeaseGenerationsInItsNextClaim() {
     merchant.queue.enqueueAndCommit(Merchant.contract(PROVIDER_KEYED).request("order", "10 EUR"));
@@ -251,6 +256,7 @@ class FailoverRecoveryTest {
    * Although the job is not due, it may have run: an operator could have retried it early on the
    * former primary.
    */
+  @Tag("slow")
   @Test
   void jobInARetryDelay_becomesAmbiguousAndKeepsItsDelay() {
     var retryAfterThreeDays = RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofDays(3)));
@@ -279,6 +285,7 @@ class FailoverRecoveryTest {
     assertThat(merchant.charges("order")).containsOnly(0);
   }
 
+  @Tag("slow")
   @Test
   void confirmNoDataLoss_leavesAJobAmbiguousIfItsAttemptTimedOut() {
     merchant.afterCharge =
@@ -314,6 +321,7 @@ class FailoverRecoveryTest {
    * For a {@code RECONCILE_BEFORE_RETRY} contract, the replay period ends once an operator has
    * acknowledged the failover and an hour has passed since the failover was detected.
    */
+  @Tag("slow")
   @Test
   void newJobs_areReconciledFirstDuringTheReplayPeriod() {
     failOver();
@@ -342,6 +350,7 @@ class FailoverRecoveryTest {
     assertThat(merchant.charges("scheduled")).containsOnly(0);
   }
 
+  @Tag("slow")
   @Test
   void hiddenTimeline_isReportedAndSnapshotDetectionFindsRestarts() {
     database.execute(

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -35,6 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests requests that a client repeats after a failover has lost both the original job and its
  * attempt.
  */
+@Tag("slow")
 class RepeatedEnqueueTest {
 
   @AutoClose private final DurableDatabase database = DurableDatabase.create(DatabaseClock.STOPPED);

@@ -47,6 +47,7 @@ class BadRecipientsTest {
     LOWER_PRIORITY_BEHIND_MANY_SCOPES
   }
 
+  @Tag("slow")
   @Test
   void payoutRunWithUnknownPayeesAtBothEnds_paysTheOthersAtOnce() {
     var contract = Store.testContract(RECONCILE_BEFORE_RETRY);
@@ -93,6 +94,7 @@ class BadRecipientsTest {
     assertThat(delivered).hasSize(1);
   }
 
+  @Tag("slow")
   @Test
   void refusedProbes_doNotLengthenTheDefaultCooldown() {
     var contract = Store.testContract(ProviderSafety.MANUAL_RESOLUTION);
@@ -107,6 +109,7 @@ class BadRecipientsTest {
   }
 
   /** There are more bad jobs than a circuit remembers, and one of them is always the newest. */
+  @Tag("slow")
   @ParameterizedTest
   @EnumSource
   void badJobs_doNotTakeEveryProbeOfADeclaredBreaker(GoodJobs where) {

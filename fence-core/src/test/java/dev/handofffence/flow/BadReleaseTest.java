@@ -17,6 +17,7 @@ import dev.handofffence.worker.RunResult;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -54,6 +55,7 @@ class BadReleaseTest {
     assertThat(needingAttention(contract)).isEmpty();
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void jobsThatCannotRun_leaveTheRateLimitToTheOthers(boolean perScope) {

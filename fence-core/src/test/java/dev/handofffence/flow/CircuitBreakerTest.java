@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -88,6 +89,7 @@ class CircuitBreakerTest {
     ACCOUNT_PER_SCOPE
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @EnumSource
   void badJobsThatAreDue_doNotKeepTheCircuitOpen(GoodJobs where) {
@@ -130,6 +132,7 @@ class CircuitBreakerTest {
   }
 
   /** Each retry makes the bad job the newest one again. */
+  @Tag("slow")
   @Test
   void jobThatFailsBeforeItsSend_isTheProbeOnlyOnce() {
     var contract = contract().provider(provider("never-sends"));

@@ -19,6 +19,7 @@ import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.FlowWait.Reason;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -72,6 +73,7 @@ class DefaultBreakerTest {
     assertThat(flow.run(contract, OK)).containsExactly("a", "a");
   }
 
+  @Tag("slow")
   @Test
   void scopeThatIsResumedAndFailsAgain_doesNotStopAnother() {
     var contract = manual();
@@ -84,6 +86,7 @@ class DefaultBreakerTest {
     assertThat(flow.run(contract, OK)).containsExactly("b");
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void failuresOfFiveScopes_stopAllThatShareTheAccount(boolean ownAccounts) {
@@ -127,6 +130,7 @@ class DefaultBreakerTest {
     assertThat(flow.run(contract, OK)).hasSize(1);
   }
 
+  @Tag("slow")
   @Test
   void resumingTheProvider_closesTheCircuitsOfItsScopes() {
     var contract = manual();

@@ -30,6 +30,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -127,6 +128,7 @@ class PauseTest {
     assertThat(flow.ready(contract)).extracting(WorkView::attempt).containsExactly(2);
   }
 
+  @Tag("slow")
   @Test
   void runningWorker_servesOtherContracts_andRunsThePausedOneOnceResumed() {
     var paused = contract();
@@ -179,6 +181,7 @@ class PauseTest {
         .hasMessageContaining("specify");
   }
 
+  @Tag("slow")
   @Test
   void manyPauses_allApply() {
     try (FlowFixture isolated = new FlowFixture()) {

@@ -18,6 +18,7 @@ import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -59,6 +60,7 @@ class DryRunTest {
     assertPreview(op -> op.schedules().delete("shop", "daily", AUDIT));
   }
 
+  @Tag("slow")
   @Test
   void failoverCommands_arePreviewed() {
     database.execute("UPDATE durable.server SET timeline = 0"); // simulates a failover

@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the export of the store's history. */
@@ -75,6 +76,7 @@ class HistoryExportTest {
         .anyMatch(text -> text.matches("pause .*charge.* anna ticket 7"));
   }
 
+  @Tag("slow")
   @Test
   void adjacentPeriods_haveEveryEntryOnce_acrossPagesAndScopes() {
     queue.enqueueAllAndCommit(

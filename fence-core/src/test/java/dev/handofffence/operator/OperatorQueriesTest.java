@@ -21,6 +21,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the operator's queries for jobs, scopes, permits and history. */
@@ -77,6 +78,7 @@ class OperatorQueriesTest {
    * older than 2,500 others. A search in one scope has a higher limit. Lists and commands have
    * none.
    */
+  @Tag("slow")
   @Test
   void scanLimit_appliesToSearchesButNotToListsOrCommands() {
     fixture.jobAt(Stage.SUCCEEDED, Store.newScope(), ProviderSafety.IDEMPOTENT);
@@ -151,6 +153,7 @@ class OperatorQueriesTest {
         .isEqualTo(INSUFFICIENT_PRIVILEGE);
   }
 
+  @Tag("slow")
   @Test
   void incompatibleSchema_failsQueries() {
     fixture.store.database.execute(

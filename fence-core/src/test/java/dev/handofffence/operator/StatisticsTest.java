@@ -131,6 +131,7 @@ class StatisticsTest {
    * Adds a check constraint to the statistics table in order to count writes. The constraint
    * increments a sequence for each row that is written.
    */
+  @Tag("slow")
   @Test
   void writes_doNotGrowWithTheNumberOfJobs() {
     store.database.execute(
@@ -151,6 +152,7 @@ class StatisticsTest {
    * A worker keeps up to 200 distinct outcome codes in memory, and the database stores up to 50 per
    * contract and time bucket. The 210 codes in this test exceed both limits.
    */
+  @Tag("slow")
   @Test
   void codesBeyondTheLimit_areGroupedAsOther() {
     WorkRows.of(store.database, contract).write(210);
@@ -164,6 +166,7 @@ class StatisticsTest {
     assertThat(hour.errors().get(0).code()).isEqualTo("(other)");
   }
 
+  @Tag("slow")
   @Test
   void failedStatisticsWrite_doesNotAffectJobs() {
     store.database.execute("ALTER TABLE durable.attempt_rollup ADD CHECK (false)");

@@ -12,6 +12,7 @@ import java.sql.SQLException;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.postgresql.PGConnection;
 
@@ -19,6 +20,7 @@ import org.postgresql.PGConnection;
  * Tests that an idle worker is sent a PostgreSQL notification when an operator command makes a job
  * runnable.
  */
+@Tag("slow")
 class WakeByCommandTest {
 
   private final OperatorFixture fixture = new OperatorFixture();

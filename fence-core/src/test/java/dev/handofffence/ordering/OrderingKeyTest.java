@@ -38,6 +38,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -303,6 +304,7 @@ class OrderingKeyTest {
     assertThat(store.state(id("second"))).isEqualTo("suspended/manual_resolution");
   }
 
+  @Tag("slow")
   @Test
   void successors_startWithoutAPoll_onAnotherWorker() throws Exception {
     CountDownLatch mayFinish = new CountDownLatch(1);

@@ -35,9 +35,11 @@ import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs the recipes of docs/ordering.md, and judges them by what the provider has applied. */
+@Tag("slow")
 class OrderingRecipesTest {
 
   private static final AuditInfo AUDIT = AuditInfo.reason("looked up");

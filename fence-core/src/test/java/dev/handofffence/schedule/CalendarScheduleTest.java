@@ -165,6 +165,7 @@ class CalendarScheduleTest {
     assertThat(daily.nextAfter(after)).isEqualTo(expected);
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void newContract_neitherRepeatsNorDropsAPeriod(boolean duringAnOutage) {
@@ -195,6 +196,7 @@ class CalendarScheduleTest {
     assertThat(charges).containsExactly("2101-01", "2101-W06", "2101-03");
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({"9, 10", "10, 9"})
   void cronScheduleThatBecomesMonthly_chargesEachMonthOnce(int hour, int newHour) {
@@ -265,6 +267,7 @@ class CalendarScheduleTest {
     assertThat(charges).hasSize(2);
   }
 
+  @Tag("slow")
   @Test
   void yearlyCronScheduleThatBecomesMonthly_skipsNoMonth() {
     queue.schedule(cron("0 9 1 1 *"));
@@ -399,6 +402,7 @@ class CalendarScheduleTest {
     assertThat(queue.unschedule("b")).isTrue();
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void shortestRetention_repeatsNoPeriod(boolean recreate) {
@@ -480,6 +484,7 @@ class CalendarScheduleTest {
   }
 
   /** The provider forgets no key, but the job of the repeated period would have another one. */
+  @Tag("slow")
   @ParameterizedTest
   @ValueSource(strings = {"contract", "period length", "cron"})
   void restoreThatLosesAChangeOfTheKeys_repeatsNoCharge(String change) {

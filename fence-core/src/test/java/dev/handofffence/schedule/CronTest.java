@@ -127,6 +127,7 @@ class CronTest {
   }
 
   /** Generates each field together with its values, so that the oracle parses nothing. */
+  @Tag("slow")
   @Test
   void everyAcceptedForm_matchesTheOracle() {
     Random random = new Random(Seed.value());

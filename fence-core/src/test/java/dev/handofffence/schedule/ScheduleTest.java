@@ -175,6 +175,7 @@ class ScheduleTest {
     assertThat(view().skippedRuns()).isZero();
   }
 
+  @Tag("slow")
   @Test
   void changedTiming_enqueuesALargeBacklogInTheCallersTransaction() throws SQLException {
     queue.schedule(daily("old").catchUp(CatchUp.ALL));
@@ -192,6 +193,7 @@ class ScheduleTest {
     assertThat(operator.list(WorkFilter.all(), 200)).hasSize(120);
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({"payload_format, 2", "contract_name, 2", "expression, 0"})
   void changedTiming_warnsIfTheOldDefinitionCannotFire(String invalidColumn, long skippedRuns) {
@@ -307,6 +309,7 @@ class ScheduleTest {
         .hasMessageContaining(Problem.SCOPE_DISABLED.code());
   }
 
+  @Tag("slow")
   @Test
   void worker_pollsForSchedulesOnlyIfOneExists() {
     // With access to only one column, the worker can check whether any schedule exists, but a poll
@@ -362,6 +365,7 @@ class ScheduleTest {
         .hasMessageContaining("whole seconds");
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({
     "PROVIDER_KEYED, false",
@@ -451,6 +455,7 @@ class ScheduleTest {
             });
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void runsSuspendedByATimingChange_runOnceAnOperatorRulesOutAnEffect(boolean byResolution) {
@@ -474,6 +479,7 @@ class ScheduleTest {
         .containsExactlyInAnyOrder("old0", "old1");
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void lostDeclaration_isStoredAgainBeforeTheScheduleFires(boolean restart) {
@@ -495,6 +501,7 @@ class ScheduleTest {
     assertThat(calls).extracting(call -> call.payload + call.day).containsExactly("new0", "new1");
   }
 
+  @Tag("slow")
   @Test
   void lostPayloadChange_isStoredAgainByARunningWorker() {
     run(daily("old"));

@@ -38,11 +38,13 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks what the jobs of a schedule carry, and whose charge they are after a restore. */
+@Tag("slow")
 class ScheduledRequestTest {
   private static final AuditInfo AUDIT = AuditInfo.reason("checked with the bank");
   private static final String NAME = "subscription-1";

@@ -34,6 +34,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * applies the next migration script to that database.
  */
 @TestInstance(Lifecycle.PER_CLASS)
+@Tag("slow")
 class MigrationLockTest {
 
   /** The advisory lock key that {@code durable.epoch_lock_key()} returns. */
@@ -90,7 +91,6 @@ class MigrationLockTest {
 
   @ParameterizedTest
   @MethodSource("scripts")
-  @Tag("slow")
   void migration_waitsForAnOpenRuntimeTransaction(String script) throws SQLException {
     applyScriptsBefore(script);
     String before = relationCount();

@@ -16,6 +16,7 @@ import javax.sql.DataSource;
 import org.flywaydb.core.Flyway;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.postgresql.ds.PGSimpleDataSource;
@@ -84,6 +85,7 @@ class MigrationsTest {
         .isTrue();
   }
 
+  @Tag("slow")
   @Test
   void applicationMigrations_canRunBeforeOrAfter(@TempDir Path scripts)
       throws IOException, SQLException {
@@ -106,6 +108,7 @@ class MigrationsTest {
         .isEqualTo("t");
   }
 
+  @Tag("slow")
   @Test
   void roleOptionInTheUrl_migratesAsTheOwner() throws SQLException {
     PGSimpleDataSource dataSource = (PGSimpleDataSource) superuser;

@@ -118,6 +118,7 @@ class CheckTest {
     assertThatThrownBy(store::storeId).hasMessageContaining("DUR402");
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that several application instances can deploy the same store concurrently. */
+@Tag("slow")
 class ConcurrentStartTest {
 
   private static final int INSTANCES = 8;
@@ -31,7 +32,6 @@ class ConcurrentStartTest {
   }
 
   @Test
-  @Tag("slow")
   void instances_deployAnEmptyDatabaseConcurrently() throws Exception {
     String name = server.createDatabase();
     try {

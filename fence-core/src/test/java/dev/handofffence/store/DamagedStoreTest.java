@@ -32,6 +32,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests the detection of problems that cause no SQL error but keep jobs from running, such as
  * missing rows or a lock that is never released.
  */
+@Tag("slow")
 class DamagedStoreTest {
   private static final WorkContract<String, String> CHARGE =
       Store.testContract(ProviderSafety.PROVIDER_KEYED);
@@ -60,7 +61,6 @@ class DamagedStoreTest {
           DROP POLICY scope_isolation ON durable.dispatch              | dispatch: its row-level security policy is missing
           ALTER VIEW durable.dispatch_queue OWNER TO fence_it_operator | dispatch_queue: its owner does not own the tables
           """)
-  @Tag("slow")
   void damageThatHidesJobs_isReportedByCheckAndByTheWorker(String damage, String message) {
     database.executeWithoutTriggers(damage);
 

@@ -70,6 +70,7 @@ class DiagnoseTest {
     }
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({
     "ALTER ROLE %s SUPERUSER, SUPERUSER.",

@@ -10,6 +10,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import org.jooq.exception.DataAccessException;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,6 +53,7 @@ class GrantRolesTest {
     assertThat(privileges()).isEqualTo(before);
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -75,6 +77,7 @@ class GrantRolesTest {
     }
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @ValueSource(strings = {"ALL TABLES IN SCHEMA durable", "durable.all_scopes"})
   void monitoringRole_isNotMistakenForAServiceRole(String objects) {
@@ -135,6 +138,7 @@ class GrantRolesTest {
     }
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -164,6 +168,7 @@ class GrantRolesTest {
     }
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @ValueSource(
       strings = {

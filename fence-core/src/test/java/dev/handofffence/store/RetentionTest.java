@@ -404,6 +404,7 @@ class RetentionTest {
     assertThat(purge().removedWork()).isEqualTo(1);
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @ValueSource(
       strings = {

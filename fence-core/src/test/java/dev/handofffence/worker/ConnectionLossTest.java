@@ -91,6 +91,7 @@ class ConnectionLossTest {
     }
   }
 
+  @Tag("slow")
   @Test
   void readOnlyServer_causesAReconnect() {
     Worker.Builder builder = newWorker(store.database.runtime(), store.database.dispatcher());
@@ -106,6 +107,7 @@ class ConnectionLossTest {
     }
   }
 
+  @Tag("slow")
   @Test
   void networkFailure_causesAReconnect() {
     try (WireProxy proxy = store.database.proxy()) {

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,6 +23,7 @@ import org.postgresql.PGConnection;
  * no two open transactions of the application have one.
  */
 @Timeout(300)
+@Tag("slow")
 class NotificationTurnTest {
 
   private static final WorkContract<String, String> CONTRACT = WorkerFixture.keyed();

@@ -42,6 +42,7 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
  * while it cannot run jobs.
  */
 @Timeout(300)
+@Tag("slow")
 class SelfHealingTest {
 
   private static final String READ_ONLY = "SET default_transaction_read_only = on";
@@ -94,7 +95,6 @@ class SelfHealingTest {
         "SET ROLE " + DurableDatabase.RETENTION,
         "SET default_transaction_isolation = serializable"
       })
-  @Tag("slow")
   void poolOfUselessSessions_isReplaced(String statement) throws SQLException {
     try (HikariDataSource pool = pool()) {
       WorkQueue queue = WorkQueue.of(DSL.using(pool, SQLDialect.POSTGRES));

@@ -25,6 +25,7 @@ import javax.sql.DataSource;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,6 +37,7 @@ import org.postgresql.ds.PGSimpleDataSource;
  * reports the problem in {@link RunResult#stoppedBy} instead of throwing.
  */
 @Timeout(300)
+@Tag("slow")
 class StoppedRunTest {
 
   private final AtomicInteger sent = new AtomicInteger();

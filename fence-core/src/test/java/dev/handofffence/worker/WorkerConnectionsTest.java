@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Timeout;
  * use, and claims no jobs while it cannot obtain the connections that it needs.
  */
 @Timeout(300)
+@Tag("slow")
 class WorkerConnectionsTest {
 
   private static Store store;
@@ -64,7 +65,6 @@ class WorkerConnectionsTest {
   }
 
   @Test
-  @Tag("slow")
   void exhaustedPool_losesNoLeaseOrOutcome() throws Exception {
     WorkerFixture.BlockingExecutors blocking = new WorkerFixture.BlockingExecutors();
     UUID work = store.enqueue(contract);

@@ -90,6 +90,7 @@ class WorkerHealthTest {
     }
   }
 
+  @Tag("slow")
   @Test
   void workerThatWaitsForALock_isStalled() throws Exception {
     try (CallerSession other = CallerSession.open(store.database.superuser());
@@ -111,6 +112,7 @@ class WorkerHealthTest {
     }
   }
 
+  @Tag("slow")
   @Test
   void longPollInterval_doesNotStallTheWorker() {
     try (Worker worker =
@@ -137,6 +139,7 @@ class WorkerHealthTest {
     assertUnavailableUntilConnectionsSucceed();
   }
 
+  @Tag("slow")
   @Test
   void serverThatIsStartingUp_makesTheWorkerTemporarilyUnavailable() {
     connections.refuseWith(new SQLException("starting up", "57P03"));
@@ -207,6 +210,7 @@ class WorkerHealthTest {
   }
 
   /** Workers for the next epoch can be deployed before the rotation. */
+  @Tag("slow")
   @Test
   void workerOfTheNextEpoch_waitsForItsRotation() {
     UUID next = UUID.randomUUID();
@@ -241,6 +245,7 @@ class WorkerHealthTest {
    * Requires 50 consecutive {@code INCOMPATIBLE} readings, to show that the state does not fall
    * back to {@code NOT_STARTED} between heartbeats.
    */
+  @Tag("slow")
   @Test
   void workerOfAnotherStore_staysIncompatible() {
     Worker.Builder builder =

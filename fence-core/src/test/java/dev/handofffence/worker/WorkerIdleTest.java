@@ -7,6 +7,7 @@ import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.Timeout;
  * durable.worker}. The marker expires unless the worker's heartbeat extends it.
  */
 @Timeout(300)
+@Tag("slow")
 class WorkerIdleTest {
 
   private static final String NO_WORKER_IS_IDLE =

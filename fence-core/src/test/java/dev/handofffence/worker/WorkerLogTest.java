@@ -18,11 +18,13 @@ import java.util.stream.IntStream;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests what a worker logs at WARN, which is the level of the tests' logger. */
 @Timeout(300)
+@Tag("slow")
 class WorkerLogTest {
 
   @AutoClose private final Store store = new Store();

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -127,6 +128,7 @@ class WorkerStopTest {
     assertThat(store.state(work)).isEqualTo("succeeded");
   }
 
+  @Tag("slow")
   @Test
   void close_doesNotWaitForADataSourceThatHangs() {
     connections.hold();
@@ -143,6 +145,7 @@ class WorkerStopTest {
     WorkerFixture.untilState(worker, WorkerHealth.State.STOPPED);
   }
 
+  @Tag("slow")
   @Test
   void close_ofAnIdleWorker_doesNotWaitForItsPool() {
     Worker worker =
@@ -160,6 +163,7 @@ class WorkerStopTest {
     assertThat(worker.health().state()).isEqualTo(WorkerHealth.State.STOPPED);
   }
 
+  @Tag("slow")
   @Test
   void drainRequest_stopsClaimingUntilCleared() {
     Worker.Builder builder =

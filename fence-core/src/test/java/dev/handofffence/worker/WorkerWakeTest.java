@@ -17,6 +17,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.postgresql.PGConnection;
@@ -143,6 +144,7 @@ class WorkerWakeTest {
     }
   }
 
+  @Tag("slow")
   @Test
   void workerWithoutAFreeSlot_forwardsTheNotification() {
     CountDownLatch running = new CountDownLatch(3);
@@ -170,6 +172,7 @@ class WorkerWakeTest {
   }
 
   /** An enqueue can choose a worker that is no longer idle when the enqueue commits. */
+  @Tag("slow")
   @Test
   void notificationForABusyWorker_isForwarded() {
     CountDownLatch running = new CountDownLatch(2);
@@ -205,6 +208,7 @@ class WorkerWakeTest {
     }
   }
 
+  @Tag("slow")
   @Test
   void lostListenConnection_pausesClaiming() {
     GatedConnections connections =
@@ -228,6 +232,7 @@ class WorkerWakeTest {
     }
   }
 
+  @Tag("slow")
   @Test
   void jobEnqueuedWhileNotListening_isFoundAfterReconnect() {
     GatedConnections connections =

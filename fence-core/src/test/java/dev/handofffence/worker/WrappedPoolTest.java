@@ -40,6 +40,7 @@ import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 
 /** Tests that a worker leaves connections to the application, whatever wraps the pool. */
 @Timeout(300)
+@Tag("slow")
 class WrappedPoolTest {
 
   @AutoClose private final Store store = new Store();
@@ -112,7 +113,6 @@ class WrappedPoolTest {
   }
 
   @Test
-  @Tag("slow")
   void handoffThatHangs_passesTheWaitingJobsOnAndStallsTheWorker() {
     WorkContract<String, String> hanging =
         WorkerFixture.keyed().timeout(Duration.ofSeconds(1)).leaseDuration(Duration.ofSeconds(1));

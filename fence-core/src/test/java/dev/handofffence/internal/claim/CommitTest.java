@@ -24,6 +24,7 @@ import java.util.concurrent.Callable;
 import org.flywaydb.core.Flyway;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,6 +39,7 @@ import org.postgresql.PGConnection;
  * job is locked or the worker no longer owns the job. {@code finishInBackground} records the
  * outcome on another thread and waits for locks if necessary.
  */
+@Tag("slow")
 class CommitTest {
 
   private Store store;

@@ -23,6 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Checks the transition table of protocol section 5 for every combination of inputs. */
+@Tag("slow")
 class TransitionTest {
 
   /**
@@ -102,7 +103,6 @@ class TransitionTest {
 
   @ParameterizedTest
   @EnumSource(names = "LOST", mode = EnumSource.Mode.EXCLUDE)
-  @Tag("slow")
   void singleOutcome_followsTransitionTable(Exit exit) throws SQLException {
     check(exit, TransitionTest::finishBlocking);
   }

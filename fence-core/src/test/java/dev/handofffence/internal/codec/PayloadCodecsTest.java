@@ -12,6 +12,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the built-in codecs for text and bytes, and the choice of a Jackson version for JSON. */
@@ -39,6 +40,7 @@ class PayloadCodecsTest {
     }
   }
 
+  @Tag("slow")
   @Test
   void json_usesAvailableJacksonVersion() throws Exception {
     assertThat(roundTripWithout(JACKSON_2 + "databind", JACKSON_2 + "core"))

@@ -22,6 +22,7 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -167,6 +168,7 @@ class StoredDigestsTest {
     assertThat(ofJson("1" + "0".repeat(4_000_000))).isEqualTo(ofJson("1E+4000000"));
   }
 
+  @Tag("slow")
   @Test
   void numbers_areNormalizedLikeBigDecimal() {
     long seed = Seed.value();

@@ -12,6 +12,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Runs random histories against a provider that applies every request, but neither answers nor
  * lists any. The provider's own count of operations judges the rules.
  */
+@Tag("slow")
 class EndlessOutageTest {
 
   @ParameterizedTest

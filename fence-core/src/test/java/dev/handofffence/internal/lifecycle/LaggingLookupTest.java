@@ -12,6 +12,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * exceptions in docs/guarantees.md. Set {@code lagging.histories} for a longer search.
  */
 @ExtendWith(Seed.class)
+@Tag("slow")
 class LaggingLookupTest {
   private static final int HISTORIES = Integer.getInteger("lagging.histories", 4_000);
   private static final int MAX_EXAMPLES = 3;

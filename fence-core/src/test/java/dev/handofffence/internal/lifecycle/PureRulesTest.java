@@ -22,12 +22,14 @@ import java.util.Calendar;
 import java.util.Date;
 import java.util.Set;
 import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Checks that the rules use no jOOQ, JDBC, clock or random generator. Every class of the package is
  * a rule, unless it is named here as one that reads or writes.
  */
+@Tag("slow")
 class PureRulesTest {
   private static final String PACKAGE = Transition.class.getPackageName();
   private static final String MAIN =

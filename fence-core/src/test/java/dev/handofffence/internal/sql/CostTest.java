@@ -45,6 +45,7 @@ import org.junit.jupiter.api.Test;
  * Tests that the database's work follows the jobs that are due, by counting buffer accesses. The
  * tests that are tagged {@code scale} print the counts for a large store.
  */
+@Tag("slow")
 class CostTest {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
@@ -78,7 +79,6 @@ class CostTest {
   }
 
   @Test
-  @Tag("slow")
   void futureJobsInManyScopes_costLittle() throws Exception {
     assertScopesCostLittle(5_000, Duration.ZERO);
   }

@@ -114,6 +114,7 @@ class CliSecurityTest {
     }
   }
 
+  @Tag("slow")
   @Test
   void controlCharactersInStoredText_doNotReachTheTerminal() {
     queue.enqueueAndCommit(CHARGE.request("order-1", "a note"));
@@ -160,6 +161,7 @@ class CliSecurityTest {
    * The library rejects contract names with control characters, but a role with write access can
    * store such a name with SQL.
    */
+  @Tag("slow")
   @Test
   void controlCharactersInAContractName_doNotReachTheTerminal() {
     try (Shell shell = new Shell()) {
@@ -178,6 +180,7 @@ class CliSecurityTest {
     }
   }
 
+  @Tag("slow")
   @Test
   void erase_removesAFinishedJobAndThenADisabledScope() {
     WorkQueue acme = queue.scope("acme");

@@ -121,6 +121,7 @@ class DoctorCommandTest {
     }
   }
 
+  @Tag("slow")
   @Test
   void pooler_isReportedUnlessPreparedStatementsAreOff() throws IOException {
     Map<String, String> environment = SHELL.environment();
@@ -158,6 +159,7 @@ class DoctorCommandTest {
     SHELL.sql("ALTER TABLE durable.work ENABLE ROW LEVEL SECURITY");
   }
 
+  @Tag("slow")
   @Test
   void rotation_isReportedUntilItIsCleared() throws IOException {
     var contract =

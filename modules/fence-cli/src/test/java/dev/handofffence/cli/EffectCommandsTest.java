@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests how the CLI shows effects, and that it changes them only when it is asked to. */
+@Tag("slow")
 class EffectCommandsTest {
 
   private static final WorkContract<String, String> CHARGE =
@@ -140,7 +141,6 @@ class EffectCommandsTest {
   }
 
   @Test
-  @Tag("slow")
   void slowDryRun_doesNotReportChanges() throws SQLException {
     createAmbiguousJob();
     StringWriter err = new StringWriter();
@@ -182,7 +182,6 @@ class EffectCommandsTest {
   }
 
   @Test
-  @Tag("slow")
   void noFilterKeyOrId_retriesACanceledOrRejectedJob() {
     createCanceledAndRejectedJobs();
 

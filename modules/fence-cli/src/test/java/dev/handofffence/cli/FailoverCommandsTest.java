@@ -13,6 +13,7 @@ import java.time.Duration;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the subcommands of {@code fence failover}. */
@@ -100,6 +101,7 @@ class FailoverCommandsTest {
     assertThat(shell.fence("failover", "list").err()).isEmpty();
   }
 
+  @Tag("slow")
   @Test
   void list_countsJobsThatBecomeAmbiguousAfterDetection() {
     restore();
@@ -111,6 +113,7 @@ class FailoverCommandsTest {
     assertThat(run("list --json")).containsIgnoringWhitespaces("\"ambiguous\":0");
   }
 
+  @Tag("slow")
   @Test
   void noDataLoss_showsTheJobsAtRiskAndNeedsAConfirmation() {
     restore();
@@ -124,6 +127,7 @@ class FailoverCommandsTest {
     assertThat(run("list --json")).containsIgnoringWhitespaces("\"ambiguous\":1");
   }
 
+  @Tag("slow")
   @Test
   void acknowledge_warnsWhileJobsAreAmbiguous() {
     restore();

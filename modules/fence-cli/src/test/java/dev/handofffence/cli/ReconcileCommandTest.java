@@ -131,6 +131,7 @@ class ReconcileCommandTest {
     assertThat(shell.fence("conflicts", "list").out()).contains("ch_1").doesNotContain("FOREIGN");
   }
 
+  @Tag("slow")
   @Test
   void correction_withdrawsAnEffectThatAReportHasConfirmed() throws IOException {
     write("reference,provider_key\nch_1," + ambiguous + "\n");
@@ -146,6 +147,7 @@ class ReconcileCommandTest {
     assertThat(effect()).isEqualTo(Effect.NO);
   }
 
+  @Tag("slow")
   @Test
   void malformedLine_isRejectedWithItsNumber_andNothingChanges() throws IOException {
     String valid = "reference,provider_key,status,code\nch_1," + ambiguous + ",applied,\n\n";

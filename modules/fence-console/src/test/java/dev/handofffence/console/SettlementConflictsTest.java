@@ -22,12 +22,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the findings of a settlement report appear as conflicts. */
+@Tag("slow")
 class SettlementConflictsTest {
 
   @AutoClose private final ConsoleFixture fixture = new ConsoleFixture();
 
   @Test
-  @Tag("slow")
   void acknowledgeButton_doesNotOverlapTheTimestamp() {
     fixture.failedJob("order-1");
     WorkOperator.of(fixture.dataSource("operator"))

@@ -208,6 +208,7 @@ class HttpClientsTest {
     assertThat(bank.transfers).hasValue(3);
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @EnumSource
   void refusedConnection_isRetriedWithoutAMapping(Client client) throws IOException {
@@ -361,6 +362,7 @@ class HttpClientsTest {
     assertThat(queue.find(contract, "order-1").orElseThrow().result()).contains("http_200");
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({
     "201, SUCCEEDED",

@@ -199,6 +199,7 @@ class MailServerTest {
         .isEqualTo(smtp.messages().get(0).getMessageID());
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({
     "250, 251, SUCCEEDED, YES, 1",
@@ -232,6 +233,7 @@ class MailServerTest {
     assertThat(job().code()).contains(code);
   }
 
+  @Tag("slow")
   @Test
   void deferredRecipients_doNotDelayTheOtherMessages() {
     for (int i = 0; i < 10; i++) {

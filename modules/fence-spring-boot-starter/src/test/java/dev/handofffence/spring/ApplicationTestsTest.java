@@ -25,6 +25,7 @@ import javax.sql.DataSource;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -98,6 +99,7 @@ class ApplicationTestsTest {
 
   static class NoSender {}
 
+  @Tag("slow")
   @ParameterizedTest
   @ValueSource(classes = {MockedSender.class, MockedSenderClass.class, NoSender.class})
   void realMailSender_isRequiredOnlyWhereJobsRun(Class<?> sender) {
@@ -106,6 +108,7 @@ class ApplicationTestsTest {
     assertStartsOnlyWithoutAWorker(beans);
   }
 
+  @Tag("slow")
   @Test
   void mailJobWithAMockedSender_sendsNothing(CapturedOutput log) {
     try (var context =
@@ -146,6 +149,7 @@ class ApplicationTestsTest {
     }
   }
 
+  @Tag("slow")
   @Test
   void poolOfOneConnection_namesThePropertyThatHelps() {
     assertStartsOnlyWithoutAWorker(OneConnection.class, Ping.class);

@@ -13,6 +13,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -54,6 +55,7 @@ class LivenessTest {
     }
   }
 
+  @Tag("slow")
   @Test
   void probe_passesInAProcessWithoutAWorker() throws Exception {
     try (var context = start(Application.class, true)) {
@@ -61,6 +63,7 @@ class LivenessTest {
     }
   }
 
+  @Tag("slow")
   @Test
   void probe_passesIfTheLibraryIsDisabled() throws Exception {
     try (var context = start(Application.class, false)) {

@@ -8,6 +8,7 @@ import dev.handofffence.spring.SmallContext.OneDatabase;
 import dev.handofffence.testing.PostgresServer;
 import java.util.Map;
 import org.flywaydb.core.Flyway;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -15,6 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Verifies that the starter works with a store that the application has migrated by calling Flyway
  * directly.
  */
+@Tag("slow")
 class PlainFlywayTest {
 
   @ParameterizedTest

@@ -11,6 +11,7 @@ import dev.handofffence.worker.WorkerHealth;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -26,6 +27,7 @@ class ReadinessTest {
   @EnableAutoConfiguration
   static class Application {}
 
+  @Tag("slow")
   @Test
   void failedStartup_runsNoJobAndPurgesNothing() {
     List<Integer> slots = new ArrayList<>();

@@ -33,12 +33,14 @@ import javax.sql.DataSource;
 import okhttp3.OkHttpClient;
 import okhttp3.Response;
 import okhttp3.ResponseBody;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Follows payments through authentication, capture and disputes. */
+@Tag("slow")
 class PaymentLifeTest extends StripeFixture {
 
   private static final String NEEDS_CUSTOMER = "pm_card_authenticationRequired";

@@ -34,10 +34,12 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
 import okhttp3.Credentials;
 import okhttp3.OkHttpClient;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the module with the host application's version of stripe-java and behind its proxy. */
+@Tag("slow")
 class StripeHostTest extends StripeFixture {
 
   private static final String LOGIN = Credentials.basic("shop", "secret");

@@ -76,6 +76,7 @@ class StripeReconcilerTest extends StripeFixture {
     assertJob(CHARGE, SUCCEEDED, YES);
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({"/v1/payment_intents/search, not_found", "/v1/payment_intents, ambiguous_outcome"})
   void onlyTheList_showsThatAPaymentIsNotFound(String brokenPath, String code) {
@@ -97,6 +98,7 @@ class StripeReconcilerTest extends StripeFixture {
     assertJob(CHARGE, SUCCEEDED, YES);
   }
 
+  @Tag("slow")
   @Test
   void refundThatTakesTenBusinessDays_staysPendingAndIsLookedUpDaily() {
     refund(() -> stripe.nextStatus("pending"));
@@ -113,6 +115,7 @@ class StripeReconcilerTest extends StripeFixture {
     assertThat(stripe.refunds()).hasSize(1);
   }
 
+  @Tag("slow")
   @Test
   void cancellationDuringAnOutage_needsADecision(DataSource database) {
     worker.run(CHARGE.request("of-the-same-customer", "pm_card_visa"));
@@ -140,6 +143,7 @@ class StripeReconcilerTest extends StripeFixture {
     assertThat(stripe.refunds()).hasSize(1);
   }
 
+  @Tag("slow")
   @Test
   void paymentWithoutACustomer_isNeverRuledOut() {
     worker.register(
@@ -176,6 +180,7 @@ class StripeReconcilerTest extends StripeFixture {
     assertThat(stripe.payments()).hasSize(1);
   }
 
+  @Tag("slow")
   @Test
   void earlierDecline_doesNotHideACharge(DataSource database) {
     stripe.nextStatus("requires_payment_method");
@@ -209,6 +214,7 @@ class StripeReconcilerTest extends StripeFixture {
     assertJob(REFUND, state, effect);
   }
 
+  @Tag("slow")
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void declineBehindAServerError_failsTheJobAfterTheDelay(boolean hasWebhook) {
@@ -228,6 +234,7 @@ class StripeReconcilerTest extends StripeFixture {
     assertThat(job(CHARGE).reference()).contains("pi_1");
   }
 
+  @Tag("slow")
   @Test
   void declineThatOnlyTheSearchShows_rulesNothingOut() {
     brokenPaths.add("/v1/payment_intents");
@@ -262,6 +269,7 @@ class StripeReconcilerTest extends StripeFixture {
         .containsOnly(tuple("default", "charge", "pi_1"));
   }
 
+  @Tag("slow")
   @Test
   void debitThatWasReturnedWithoutAnEvent_failsWithTheBanksCode(DataSource database) {
     pay("pm_usBankAccount_success");

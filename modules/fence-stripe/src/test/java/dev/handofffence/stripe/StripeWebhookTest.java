@@ -27,6 +27,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.logging.LogRecord;
 import java.util.logging.Logger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -177,6 +178,7 @@ class StripeWebhookTest extends StripeFixture {
   }
 
   /** Each sender stops one byte short of a chunk or of the limit, and keeps its connection open. */
+  @Tag("slow")
   @ParameterizedTest
   @CsvSource({"150, 1048575, COMPLETED", "600, 32767, BUSY"})
   void stalledSenders_holdBoundedMemory(int senders, int bytes, String meanwhile) throws Exception {

@@ -213,6 +213,7 @@ final class FailureModesTest {
     assertThatCode(() -> verifyFailureModes(executor.definition())).doesNotThrowAnyException();
   }
 
+  @Tag("slow")
   @Test
   void reconcilerThatAlwaysReportsNotApplied_isDetected() {
     ReconcilingExecutor executor =

@@ -209,6 +209,7 @@ final class ProviderProxyTest {
     verify(job(IDEMPOTENT, work -> retryingSafely(transfer("a"))));
   }
 
+  @Tag("slow")
   @Test
   void refusedRetryReportedAsNoEffect_isDetected() {
     assertReported(

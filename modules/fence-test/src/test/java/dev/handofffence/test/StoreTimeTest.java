@@ -26,6 +26,7 @@ import javax.sql.DataSource;
 import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -109,6 +110,7 @@ final class StoreTimeTest {
             "permit.granted_at", "permit.settled_at", "permit.resolved_at", "outcome.recorded_at");
   }
 
+  @Tag("slow")
   @Test
   void advance_keepsEvidenceWithoutAJob(DataSource database, DSLContext db) {
     WorkQueue queue = WorkQueue.of(DSL.using(database, SQLDialect.POSTGRES));

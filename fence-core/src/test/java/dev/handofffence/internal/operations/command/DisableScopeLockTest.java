@@ -38,9 +38,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests how disabling a scope interacts with leases and open handoffs. */
+@Tag("slow")
 class DisableScopeLockTest {
 
   private static final AuditInfo AUDIT = AuditInfo.reason("bankrupt").actor("olga");
