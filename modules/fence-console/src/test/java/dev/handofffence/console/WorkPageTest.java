@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Evidence;
 import dev.handofffence.WorkExit;
+import dev.handofffence.operator.OutcomeView;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
 import java.time.Duration;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
@@ -55,9 +58,14 @@ class WorkPageTest {
             "Reversed",
             "insufficient_funds",
             ">History<",
+            "Recorded as succeeded",
             "Reversed by the provider",
             "insufficient_funds")
         .doesNotContain("succeeded\">", "Conflicting", ">Actions<");
+    WorkOperator operator = WorkOperator.of(console.dataSource("viewer"));
+    assertThat(operator.details(operator.list(WorkFilter.byId(job), 1).get(0)).outcomes())
+        .map(OutcomeView::leaseGeneration)
+        .containsExactly(1, 0, 0);
   }
 
   @Test

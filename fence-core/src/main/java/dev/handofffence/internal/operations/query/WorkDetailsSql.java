@@ -235,14 +235,15 @@ public final class WorkDetailsSql {
   }
 
   private static Optional<OutcomeView> outcome(Row row) {
+    OutcomeView.Source source = source(row.get(OUTCOME.SOURCE));
     return kind(row.get(OUTCOME.KIND))
         .map(
             kind ->
                 new Views.OutcomeView(
                     row.get(OUTCOME.RECORDED_AT),
                     kind,
-                    source(row.get(OUTCOME.SOURCE)),
-                    row.get(OUTCOME.LEASE_GENERATION),
+                    source,
+                    source == OutcomeView.Source.ATTEMPT ? row.get(OUTCOME.LEASE_GENERATION) : 0,
                     Optional.ofNullable(row.get(OUTCOME.REFERENCE)),
                     reason(kind, row.get(OUTCOME.CODE))));
   }
