@@ -14,6 +14,11 @@ public final class Outcomes {
         ClaimedWorkFixture.of(claim), Exit.SUCCEEDED, null, result, null, null);
   }
 
+  public static AttemptOutcome succeededAs(Claim claim, String reference) {
+    return new AttemptOutcome(
+        ClaimedWorkFixture.of(claim), Exit.SUCCEEDED, null, new byte[] {1}, null, reference);
+  }
+
   public static AttemptOutcome of(Claim claim, Exit exit, String code) {
     return new AttemptOutcome(ClaimedWorkFixture.of(claim), exit, code, null, null, null);
   }

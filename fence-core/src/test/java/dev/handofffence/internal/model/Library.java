@@ -391,6 +391,12 @@ final class Library implements AutoCloseable {
     Claim claim = claimOf(job, generation);
     if (exit == Exit.PENDING) {
       return Outcomes.pending(claim, reference(tables, generation));
+    } else if (exit == Exit.SUCCEEDED
+        && tables.reversedGeneration > 0
+        && !tables.isReversed(generation)) {
+      // Without a reference, this success could be about the reversed operation, which is a
+      // dispute.
+      return Outcomes.succeededAs(claim, reference(tables, generation));
     }
     return exit == Exit.SUCCEEDED
         ? Outcomes.succeeded(claim, new byte[] {1})

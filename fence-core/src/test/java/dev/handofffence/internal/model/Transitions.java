@@ -61,6 +61,7 @@ final class Transitions {
       for (int other = 0; other < tables.permits.length; other++) {
         mayBeDeclined |=
             tables.permits[other] == Permit.DECLINED
+                && tables.reversedGeneration == 0 // later successes are named
                 && (tables.lateReports & (1 << success | 1 << other)) != 0;
       }
       if (contract.isRepeatable() && tables.permits[success] == Permit.APPLIED && mayBeDeclined) {
@@ -306,9 +307,15 @@ final class Transitions {
     update(tables, Cause.REPORT);
   }
 
-  /** An unanswered request stays open if the operation can also be that of another request. */
-  private static void closeReversedRequest(Tables tables) {
+  /**
+   * An unanswered request stays open if the operation can be that of another one with no shared
+   * key.
+   */
+  private void closeReversedRequest(Tables tables) {
     int generation = tables.reversedGeneration;
+    if (contract.safety() == Safety.PROVIDER_KEYED) {
+      tables.replace(Permit.UNANSWERED, Permit.COVERED, generation);
+    }
     Permit report = tables.permits[generation];
     if (report == Permit.UNANSWERED ? tables.isFirstRequest(generation) : report.mayHaveEffect()) {
       tables.permits[generation] = Permit.DECLINED;
