@@ -64,13 +64,13 @@ public interface Handoff<T, R> {
    * <p>If several mappings match, the one with the most specific type applies. A later mapping for
    * the same type replaces the earlier one.
    *
-   * <p>A read timeout or a lost connection does not show whether the effect happened. If the
-   * exception or one of its causes is such a failure, {@code rejected} and the {@link
-   * WorkExit.NoEffect} exits are refused: the outcome is ambiguous, and a warning is logged
-   * (protocol section 6). Every {@code IOException} among the causes counts as a lost connection,
-   * except a failure to connect. The mapping still applies if the {@link SendCheck} proves that
-   * nothing was written. A {@link ProviderAdapter}'s mapping is refused only if the exception
-   * itself is a timeout.
+   * <p>A read timeout, a lost connection or an interrupted call does not show whether the effect
+   * happened. If the exception or one of its causes is such a failure, {@code rejected} and the
+   * {@link WorkExit.NoEffect} exits are refused: the outcome is ambiguous, and a warning is logged
+   * (protocol section 6). Every {@code IOException} among the causes and suppressed exceptions
+   * counts as a lost connection, except a failure to connect. The mapping still applies if the
+   * {@link SendCheck} proves that nothing was written. A {@link ProviderAdapter}'s mapping is
+   * refused only if the exception itself is a timeout.
    *
    * @param <X> the exception type
    * @param type the exception class to match, including subclasses

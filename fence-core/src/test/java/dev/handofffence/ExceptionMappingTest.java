@@ -30,6 +30,7 @@ import java.nio.channels.InterruptedByTimeoutException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
@@ -241,7 +242,18 @@ class ExceptionMappingTest {
         new ProtocolException("unexpected end of stream"),
         new NoHttpResponseException(),
         new UncheckedIOException(new IOException("HTTP/1.1 header parser received no bytes")),
-        causedBy(new CompletionException(new NoHttpResponseException())));
+        causedBy(new CompletionException(new NoHttpResponseException())),
+        causedBy(new InterruptedException()),
+        causedBy(new CancellationException()),
+        retryAfter(new IOException("unexpected end of stream")),
+        causedBy(retryAfter(new SocketTimeoutException())));
+  }
+
+  /** What OkHttp throws if its own retry cannot connect. */
+  private static ConnectException retryAfter(IOException first) {
+    ConnectException refused = new ConnectException();
+    refused.addSuppressed(first);
+    return refused;
   }
 
   @ParameterizedTest
@@ -307,6 +319,7 @@ class ExceptionMappingTest {
             new HttpConnectTimeoutException("HTTP connect timed out"),
             new ConnectException(),
             new NoRouteToHostException(),
+            retryAfter(new ConnectException()),
             causedBy(new UnknownHostException()),
             causedBy(new SSLHandshakeException("certificate expired")),
             causedBy(

@@ -8,6 +8,8 @@ import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.InterruptedByTimeoutException;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -72,8 +74,9 @@ public final class LostResponses {
           "SSLHandshakeException",
           "SSLPeerUnverifiedException");
 
-  /** The maximum number of causes to examine. A chain of causes can be cyclic. */
-  private static final int MAX_CAUSE_DEPTH = 20;
+  /** The caller has stopped waiting, but its request may be on its way. */
+  private static final Set<String> ABANDONED_CALLS =
+      Set.of("InterruptedException", "CancellationException");
 
   /**
    * A mapping of a provider adapter. It may map a lost connection, or an exception whose cause is a
@@ -95,25 +98,32 @@ public final class LostResponses {
     }
     return mapping instanceof OfAdapter<?, ?>
         ? isOneOf(TIMEOUTS, thrown) && !isOneOf(CONNECT_FAILURES, thrown)
-        : mayHaveLostResponse(thrown);
+        : mayHaveLostResponse(thrown, Collections.newSetFromMap(new IdentityHashMap<>()));
   }
 
   /**
    * Any wrapped {@code IOException} counts, because clients also use that class itself for a lost
    * connection. An unwrapped one counts only by its name: the application has chosen that subclass,
    * and some clients throw one for a complete response.
+   *
+   * <p>Suppressed exceptions count as wrapped. A client that retries by itself, such as OkHttp,
+   * reports the failures of its earlier requests that way.
+   *
+   * @param seen the exceptions that were examined, because they can refer to each other
    */
-  private static boolean mayHaveLostResponse(Exception thrown) {
+  private static boolean mayHaveLostResponse(Throwable thrown, Set<Throwable> seen) {
     boolean wrapsIoException = false;
-    Throwable cause = thrown;
-    for (int depth = 0; cause != null && depth < MAX_CAUSE_DEPTH; depth++) {
-      if (isOneOf(CONNECT_FAILURES, cause)) {
+    for (Throwable cause = thrown; cause != null && seen.add(cause); cause = cause.getCause()) {
+      wrapsIoException |= seen.size() > 1 && cause instanceof IOException;
+      if (Stream.of(cause.getSuppressed()).anyMatch(each -> mayHaveLostResponse(each, seen))) {
+        return true;
+      } else if (isOneOf(CONNECT_FAILURES, cause)) {
         return false;
-      } else if (isOneOf(TIMEOUTS, cause) || isOneOf(LOST_CONNECTIONS, cause)) {
+      } else if (isOneOf(TIMEOUTS, cause)
+          || isOneOf(LOST_CONNECTIONS, cause)
+          || isOneOf(ABANDONED_CALLS, cause)) {
         return true;
       }
-      cause = cause.getCause();
-      wrapsIoException |= cause instanceof IOException;
     }
     return wrapsIoException;
   }
