@@ -228,6 +228,7 @@ class SlowProviderTest {
     RULED_OUT_ATTEMPT,
     LOSS,
     UNNAMED_DECLINE,
+    RETRIED_DECLINE,
     EXPIRED_KEY
   }
 
@@ -248,6 +249,10 @@ class SlowProviderTest {
         shop.runAndReport(Bank.Status.DECLINED, WorkExit.reconcile("timeout"));
         shop.failOver();
         shop.runLater();
+      }
+      case RETRIED_DECLINE -> {
+        shop.runAndReport(Bank.Status.DECLINED, WorkExit.retryBeforeEffect("try_again"));
+        shop.advance(ofMinutes(1));
       }
       case UNNAMED_DECLINE -> {
         shop.runAndReport(Bank.Status.DECLINED, WorkExit.rejected("card_declined"));

@@ -153,7 +153,9 @@ final class Ledger {
   private static List<Request> soleOrigins(Fact reversal, List<Request> all) {
     List<Request> origins =
         only(all, each -> each.beganBefore(reversal) && each.canHaveCreated(reversal.reference()));
-    return shareOneOperation(origins) ? origins : List.of();
+    return shareOneOperation(origins.stream().map(Request::declared).toList())
+        ? origins
+        : List.of();
   }
 
   /** A report without a reference is reversed only if it cannot be about another operation. */
@@ -346,13 +348,23 @@ final class Ledger {
                 && (each.isRequest() || each.is(Kind.ACCEPTED)));
   }
 
-  /** Whether the requests that can have created an operation cannot have created a second one. */
+  /**
+   * Whether the calls that can have created a rejected operation cannot have created a second one.
+   * An attempt that has reported no effect counts too, because it may have left a declined
+   * operation.
+   */
   boolean hasOneOrigin(@Nullable String reference) {
-    return shareOneOperation(only(requests, each -> each.canHaveCreated(reference)));
+    Stream<Declaration> withoutEffect =
+        permits.stream()
+            .filter(
+                each -> each.wasAbleToSend() && reportOf(each).equals(Optional.of(Kind.NOT_SENT)))
+            .map(Permit::declaration);
+    Stream<Declaration> sent =
+        requests.stream().filter(each -> each.canHaveCreated(reference)).map(Request::declared);
+    return shareOneOperation(Stream.concat(withoutEffect, sent).toList());
   }
 
-  private static boolean shareOneOperation(List<Request> origins) {
-    List<Declaration> declared = origins.stream().map(Request::declared).toList();
+  private static boolean shareOneOperation(List<Declaration> declared) {
     return declared.size() == 1
         || declared.stream().allMatch(each -> declared.stream().allMatch(each::sharesKeyWith));
   }
