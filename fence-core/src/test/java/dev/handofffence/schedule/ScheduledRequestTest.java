@@ -120,7 +120,7 @@ class ScheduledRequestTest {
     }
 
     assertThat(enqueued).hasSameSizeAs(requests);
-    Set<String> ofTheRun = Set.of("contract", "key", "payload", "headers", "toString");
+    Set<String> ofTheRun = Set.of("contract", "key", "payload", "headers", "toString", "hashCode");
     for (Method option : WorkRequest.class.getMethods()) {
       if (option.getDeclaringClass() == WorkRequest.class
           && option.getParameterCount() == 0
