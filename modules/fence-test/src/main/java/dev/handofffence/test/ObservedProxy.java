@@ -24,8 +24,10 @@ final class ObservedProxy implements ObservedProvider {
   /** The statuses that leave the effect open, and after which clients commonly retry. */
   private static final List<Integer> AMBIGUOUS_STATUSES = List.of(503, 500, 502, 504, 408);
 
-  /** The statuses with which a client's own retries fail. */
-  private static final List<Integer> RETRY_STATUSES = List.of(429, 500);
+  /**
+   * The statuses with which a client's own retries fail. 409 means that the key is still in use.
+   */
+  private static final List<Integer> RETRY_STATUSES = List.of(429, 409, 500);
 
   /** Later retries are forwarded, so that a client that never gives up cannot hang the test. */
   private static final int MAX_FAILED_RETRIES = 10;

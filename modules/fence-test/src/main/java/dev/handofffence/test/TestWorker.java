@@ -149,9 +149,9 @@ public interface TestWorker {
    * ProviderProxy#idempotencyKey key}. The expiry of keys and the parameters of a repeated request
    * are checked only with a {@link FakeProvider}.
    *
-   * <p>If the client makes such an allowed retry, the scenario is repeated twice: up to ten retries
-   * get 429, and then 500. The test fails if the executor reports no effect, because the first
-   * request had one.
+   * <p>If the client makes such an allowed retry, the scenario is repeated three times: up to ten
+   * retries get 429, 409 or 500. The test fails if the executor reports no effect, because the
+   * first request had one.
    *
    * <p>A reconciler's requests are forwarded without faults. The stub must answer them according to
    * the requests that it has received.

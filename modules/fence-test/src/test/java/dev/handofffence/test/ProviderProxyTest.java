@@ -245,6 +245,22 @@ final class ProviderProxyTest {
     verify(job(PROVIDER_KEYED, work -> exitOf(sendUpTo(Integer.MAX_VALUE, work.providerKey()))));
   }
 
+  @Test
+  @Tag("slow")
+  void conflictOfARetryMappedToADecline_isDetected() {
+    assertReported(
+        job(
+            PROVIDER_KEYED,
+            work ->
+                switch (sendUpTo(2, work.providerKey()).statusCode()) {
+                  case 200 -> succeeded("paid");
+                  case 409 -> WorkExit.rejected("conflict");
+                  default -> WorkExit.ambiguous("error");
+                }),
+        Mistake.RETRY_HID_EFFECT.symptom(),
+        "retries got 409");
+  }
+
   /** An SDK throws this only for an error in its provider's format. */
   private static final class ApiException extends Exception {
     private static final long serialVersionUID = 1L;
