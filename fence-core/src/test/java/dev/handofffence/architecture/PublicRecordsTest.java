@@ -41,12 +41,12 @@ class PublicRecordsTest {
         .containsExactlyInAnyOrderElementsOf(ALLOWED);
   }
 
-  /** The BOM has no code, and the CLI is a program whose classes are not an API. */
+  /** The BOM has no code. The classes of the CLI and of the launcher are not a supported API. */
   private static List<Path> modulesWithAnApi() throws IOException {
     try (Stream<Path> modules = Files.list(Path.of("../modules"))) {
       return Stream.concat(Stream.of(Path.of("../fence-core")), modules)
           .filter(module -> Files.isDirectory(module.resolve("src/main/java")))
-          .filter(module -> !module.endsWith("fence-cli"))
+          .filter(module -> !module.endsWith("fence-cli") && !module.endsWith("fence-postgres"))
           .toList();
     }
   }
