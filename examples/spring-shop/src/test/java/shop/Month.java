@@ -285,7 +285,7 @@ final class Month implements AutoCloseable {
     }
   }
 
-  /** The instance loses its sessions for good, and its attempts never continue. */
+  /** The instance loses its sessions permanently, and its attempts never continue. */
   private void killWorker() throws Exception {
     try (ShopInstance killed =
         startBusyInstance(

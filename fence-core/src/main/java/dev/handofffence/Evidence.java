@@ -94,7 +94,7 @@ public sealed interface Evidence<R> permits DefaultEvidence {
   }
 
   /**
-   * Reports that the provider has taken an operation back for good, such as a returned debit. A
+   * Reports that the provider has taken an operation back permanently, such as a returned debit. A
    * webhook or a reconciler can report this, and must name the operation.
    *
    * <p>The operation's successes no longer count, whenever they arrive. Unless another request or
@@ -155,7 +155,7 @@ public sealed interface Evidence<R> permits DefaultEvidence {
   /** {@return whether the effect is known to have occurred} */
   boolean isApplied();
 
-  /** {@return whether the provider has taken the operation back for good} */
+  /** {@return whether the provider has taken the operation back permanently} */
   boolean isReversed();
 
   /** {@return whether the provider has no record of the job} */

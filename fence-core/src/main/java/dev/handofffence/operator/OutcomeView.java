@@ -36,7 +36,7 @@ public interface OutcomeView {
     APPLIED,
     /** The provider rejected the operation. */
     REJECTED,
-    /** The provider has taken the operation back for good. */
+    /** The provider has taken the operation back permanently. */
     REVERSED,
     /** The requests so far have had no effect, and cannot have one. */
     NOT_APPLIED

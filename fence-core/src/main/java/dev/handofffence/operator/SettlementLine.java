@@ -38,7 +38,7 @@ public sealed interface SettlementLine permits DefaultSettlementLine {
   }
 
   /**
-   * Creates the line of an operation that the provider has taken back for good, as in {@link
+   * Creates the line of an operation that the provider has taken back permanently, as in {@link
    * Evidence#reversed}.
    *
    * @param reference the provider's ID of the operation
@@ -74,6 +74,6 @@ public sealed interface SettlementLine permits DefaultSettlementLine {
    */
   Optional<String> rejectionCode();
 
-  /** {@return whether the provider has taken the operation back for good} */
+  /** {@return whether the provider has taken the operation back permanently} */
   boolean isReversed();
 }

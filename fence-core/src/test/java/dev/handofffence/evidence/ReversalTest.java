@@ -226,6 +226,22 @@ class ReversalTest {
     assertThat(shop.effect(ORDER)).isEqualTo(effect);
   }
 
+  @ParameterizedTest
+  @CsvSource({"PAY, true, YES", "PAY, false, UNKNOWN", "PAY_THEN_TIME_OUT, true, UNKNOWN"})
+  void reversalThatCanBelongToARetriedAttempt_doesNotAnswerTheRetry(
+      Reply retry, boolean isNamed, Effect effect) {
+    shop.deploy(RECONCILE_BEFORE_RETRY);
+    shop.namesSuccesses = isNamed;
+    shop.enqueue(ORDER, retry);
+    shop.runAndReport(Bank.Status.DECLINED, WorkExit.retryBeforeEffect("try_again"));
+    shop.runLater();
+
+    shop.reverse(shop.bank.first(ORDER));
+
+    assertThat(shop.bank.charges(ORDER)).isOne();
+    assertThat(shop.effect(ORDER)).isEqualTo(effect);
+  }
+
   @Test
   void reversalBeforeAnyAttempt_stopsTheJobAndDoesNotAnswerItsRetry() {
     shop.deploy(RECONCILE_BEFORE_RETRY);

@@ -248,7 +248,7 @@ final class Shop implements AutoCloseable {
         : queue.reportOutcome(deployed, operation.reference, evidence(status));
   }
 
-  /** Delivers a webhook which says that the bank has taken an operation back for good. */
+  /** Delivers a webhook which says that the bank has taken an operation back permanently. */
   OutcomeStatus reverse(Operation operation) {
     tick();
     return queue.reportOutcome(

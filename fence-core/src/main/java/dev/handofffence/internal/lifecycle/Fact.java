@@ -44,7 +44,7 @@ public record Fact(
     APPLIED,
     /** The provider definitively rejected the operation. */
     REJECTED,
-    /** The provider has taken the operation back for good. */
+    /** The provider has taken the operation back permanently. */
     REVERSED,
     /** A lookup found no operation that had or can still have an effect. */
     ABSENT,

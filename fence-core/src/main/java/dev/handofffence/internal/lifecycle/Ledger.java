@@ -150,12 +150,10 @@ final class Ledger {
   }
 
   /** Returns the requests that can have created a reversed operation, if they have no other. */
-  private static List<Request> soleOrigins(Fact reversal, List<Request> all) {
+  private List<Request> soleOrigins(Fact reversal, List<Request> all) {
     List<Request> origins =
         only(all, each -> each.beganBefore(reversal) && each.canHaveCreated(reversal.reference()));
-    return shareOneOperation(origins.stream().map(Request::declared).toList())
-        ? origins
-        : List.of();
+    return shareOneOperation(origins, reversal.generation()) ? origins : List.of();
   }
 
   /** A report without a reference is reversed only if it cannot be about another operation. */
@@ -350,21 +348,24 @@ final class Ledger {
 
   /**
    * Whether the calls that can have created a rejected operation cannot have created a second one.
-   * An attempt that has reported no effect counts too, because it may have left a declined
-   * operation.
    */
   boolean hasOneOrigin(@Nullable String reference) {
-    Stream<Declaration> withoutEffect =
-        permits.stream()
-            .filter(
-                each -> each.wasAbleToSend() && reportOf(each).equals(Optional.of(Kind.NOT_SENT)))
-            .map(Permit::declaration);
-    Stream<Declaration> sent =
-        requests.stream().filter(each -> each.canHaveCreated(reference)).map(Request::declared);
-    return shareOneOperation(Stream.concat(withoutEffect, sent).toList());
+    return shareOneOperation(
+        only(requests, each -> each.canHaveCreated(reference)), Integer.MAX_VALUE);
   }
 
-  private static boolean shareOneOperation(List<Declaration> declared) {
+  /**
+   * An attempt up to the given generation counts even if it has reported no effect, because it may
+   * have left a declined operation.
+   */
+  private boolean shareOneOperation(List<Request> origins, int lastGeneration) {
+    Stream<Declaration> withoutEffect =
+        permits.stream()
+            .filter(each -> each.generation() <= lastGeneration && each.wasAbleToSend())
+            .filter(each -> reportOf(each).equals(Optional.of(Kind.NOT_SENT)))
+            .map(Permit::declaration);
+    List<Declaration> declared =
+        Stream.concat(withoutEffect, origins.stream().map(Request::declared)).toList();
     return declared.size() == 1
         || declared.stream().allMatch(each -> declared.stream().allMatch(each::sharesKeyWith));
   }

@@ -144,8 +144,9 @@ enum Action {
   private static boolean isReversible(Tables tables) {
     int generation = tables.lastSender();
     boolean isOnlyOperation = tables.webhook == Webhook.NONE && tables.found == Found.NONE;
+    // Even an earlier attempt without an effect may have left an operation, which the model lacks.
     boolean isOnlyRequest =
-        generation > 0
+        generation == 1
             && tables.isFirstRequest(generation)
             && (tables.unreportedGeneration == 0 || tables.unreportedGeneration == generation);
     return switch (tables.permits[generation]) {

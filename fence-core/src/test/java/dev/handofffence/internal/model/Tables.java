@@ -170,7 +170,7 @@ final class Tables {
   /** The operation that had succeeded was rejected. Set only in {@link ConformanceTest}. */
   boolean disputed;
 
-  /** The generation whose operation the provider has taken back for good, or 0. */
+  /** The generation whose operation the provider has taken back permanently, or 0. */
   int reversedGeneration;
 
   /** Has the bit of each generation that reported after its claim had ended. */

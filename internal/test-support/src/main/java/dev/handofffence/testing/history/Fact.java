@@ -238,7 +238,7 @@ sealed interface Fact {
     }
   }
 
-  /** The provider has taken back the operation with this reference for good. */
+  /** The provider has taken back the operation with this reference permanently. */
   record Reversal(Instant at, String reference) implements Fact {}
 
   /**
