@@ -14,6 +14,7 @@ import dev.handofffence.SendCheck;
 import dev.handofffence.okhttp.SendChecks;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -76,7 +77,8 @@ final class Transport extends com.stripe.net.HttpClient {
 
   /** Returns a header of the last response, or an empty string. */
   String header(String name) {
-    return responseHeaders.firstValue(name).orElse("");
+    // OkHttp supplies lower-case names. The SDK would convert this one in the default locale.
+    return responseHeaders.firstValue(name.toLowerCase(Locale.ROOT)).orElse("");
   }
 
   @Override

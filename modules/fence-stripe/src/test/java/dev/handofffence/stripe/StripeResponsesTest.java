@@ -24,6 +24,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import okhttp3.OkHttpClient;
@@ -99,6 +100,23 @@ class StripeResponsesTest extends StripeFixture {
   void storedServerError_isNotRetried(String header, String value) {
     respondNext(500, "api_error", null, Map.of(header, value));
     pay("pm_card_visa");
+    assertJob(CHARGE, SUSPENDED, UNKNOWN);
+  }
+
+  @Test
+  void storedServerError_isAlsoRecognizedInATurkishLocale() {
+    Locale original = Locale.getDefault();
+    rewrite =
+        body -> {
+          Locale.setDefault(Locale.forLanguageTag("tr"));
+          return body;
+        };
+    respondNext(500, "api_error", null, Map.of("Idempotent-Replayed", "true"));
+    try {
+      pay("pm_card_visa");
+    } finally {
+      Locale.setDefault(original);
+    }
     assertJob(CHARGE, SUSPENDED, UNKNOWN);
   }
 
