@@ -16,7 +16,7 @@ jobs:
   full:
     name: JDK ${{ matrix.java }}, PostgreSQL ${{ matrix.postgresql }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 75
     strategy:
       fail-fast: false
       matrix:

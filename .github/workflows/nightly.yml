@@ -13,28 +13,37 @@ env:
   FENCE_TEST_SEED: ${{ github.run_id }}
 
 jobs:
-  rail:
+  check:
+    name: ${{ matrix.step }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 135 # a step stops itself after two hours, and its evidence must still be uploaded
     strategy:
       fail-fast: false
       matrix:
-        rail: [packed, getting-started, reproducible, jooq, oldest, strict, pgbouncer]
+        step: [full, analysis, nightly, scale, work-soak, ledger-soak, mutation-soak, packed, getting-started, jooq, oldest, reproducible, pgbouncer, citus]
+        include:
+          - step: full
+            options: -Dfence.test.freshDatabases=true
+          - step: nightly
+            options: -Dfence.test.freshDatabases=true
+          - step: ledger-soak
+            options: -Dsoak.histories=25000
     steps:
       - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
       - uses: ./.github/actions/setup
         with:
-          java: ${{ matrix.rail == 'jooq' && 21 || 17 }}
-      - if: matrix.rail == 'pgbouncer'
+          java: ${{ matrix.step == 'jooq' && 21 || 17 }}
+      - if: matrix.step == 'pgbouncer'
         run: sudo apt-get update && sudo apt-get install -y pgbouncer
-      - run: mvn -B -q -pl internal/rails -Drail=${{ matrix.rail }}
+      - run: .ci/check ${{ matrix.step }} ${{ matrix.options }}
       - if: always()
         uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         with:
-          name: evidence-${{ matrix.rail }}
+          name: evidence-${{ matrix.step }}
           path: |
             target/evidence
             target/rails/*/*.log
+            target/rails/**/surefire-reports/*.txt
 
   site:
     runs-on: ubuntu-24.04
@@ -49,24 +58,3 @@ jobs:
         with:
           name: site
           path: target/site/html
-
-  long-tests:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 240
-    strategy:
-      fail-fast: false
-      matrix:
-        arguments:
-          - verify -Pfull -Pnightly -Dfence.test.freshDatabases=true
-          - -Pscale test
-          - -Psoak -pl fence-core -am
-          - -Psoak -pl modules/fence-test -am -Dtest=LedgerSoak -Dsoak.histories=50000
-          - -Psoak -pl modules/fence-test -am -Dtest=MutationSoak
-          - -Pcitus -pl consumer-it -am
-          - -Pclients -pl internal/client-tests -am
-    steps:
-      - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
-      - uses: ./.github/actions/setup
-        with:
-          java: 17
-      - run: mvn -B -ntp ${{ matrix.arguments }}

@@ -15,7 +15,8 @@
   <description>Tests the recipes of docs/clients.md with the real clients and SDKs; not published.</description>
 
   <properties>
-    <skipTests>false</skipTests>
+    <fence.test.groups/><!-- the profile nightly selects these tests without a tag -->
+    <enforcer.skip>true</enforcer.skip><!-- the dependencies of different vendors' SDKs need not converge -->
     <aws.version>2.59.7</aws.version>
   </properties>
 

@@ -15,6 +15,7 @@
   <description>Tests Kotlin payloads with Jackson 2 and 3; not published.</description>
 
   <properties>
+    <fence.test.groups/><!-- the profile nightly selects these tests without a tag -->
     <forkCount>1</forkCount>
     <kotlin.compiler.daemon>false</kotlin.compiler.daemon><!-- a daemon would outlive the build -->
     <kotlin.version>2.4.21</kotlin.version>

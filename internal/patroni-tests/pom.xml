@@ -10,10 +10,14 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <!-- The full build only compiles these tests. To run them: mvn -q -pl internal/rails -Drail=patroni -->
+  <!-- The profile nightly only compiles these tests. To run them: .ci/check patroni -->
   <artifactId>patroni-tests</artifactId>
   <name>Handoff Fence: tests on Patroni</name>
   <description>Fails over a Patroni cluster while payments run; not published.</description>
+
+  <properties>
+    <fence.test.groups/><!-- these tests are selected by name -->
+  </properties>
 
   <dependencyManagement>
     <dependencies>

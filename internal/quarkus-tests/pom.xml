@@ -15,6 +15,7 @@
   <description>Runs the application of docs/transactions.md on Quarkus with Hibernate; not published.</description>
 
   <properties>
+    <fence.test.groups/><!-- the profile nightly selects these tests without a tag -->
     <enforcer.skip>true</enforcer.skip><!-- the dependencies of Quarkus do not converge -->
     <forkCount>1</forkCount>
     <quarkus.version>3.33.2</quarkus.version><!-- long-term support release -->

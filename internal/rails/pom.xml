@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <!-- Depends on no other module, so that a rail runs without a prior build: mvn -q -pl internal/rails -Drail=packed -->
+  <!-- Depends on no other module, so that .ci/check can compile it alone. -->
   <artifactId>rails</artifactId>
   <name>Handoff Fence: rails</name>
   <description>Release checks that write their results to JSON reports; not published.</description>
@@ -26,11 +26,6 @@
   </properties>
 
   <dependencies>
-    <dependency>
-      <groupId>org.apache.maven.shared</groupId>
-      <artifactId>maven-invoker</artifactId>
-      <version>3.3.0</version>
-    </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
@@ -69,6 +64,11 @@
       </resource>
     </resources>
     <plugins>
+      <plugin><!-- gives .ci/check the class path -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <version>3.8.1</version>
+      </plugin>
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
@@ -83,80 +83,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <!-- Extends the parent profile with the same id. -->
-    <profile>
-      <id>rail</id>
-      <activation>
-        <property>
-          <name>rail</name>
-        </property>
-      </activation>
-      <properties>
-        <rail.args /><!-- Arguments for every Maven build that a rail starts: -Drail.args="-s settings.xml" -->
-      </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>exec-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>run-rail</id>
-                <phase>verify</phase>
-                <goals>
-                  <goal>exec</goal>
-                </goals>
-                <configuration>
-                  <!-- The enforcer below reports a failure without this plugin's stack trace. -->
-                  <successCodes>
-                    <successCode>0</successCode>
-                    <successCode>1</successCode>
-                  </successCodes>
-                  <executable>${java.home}/bin/java</executable>
-                  <inheritIo>true</inheritIo>
-                  <arguments>
-                    <argument>-Dorg.slf4j.simpleLogger.defaultLogLevel=off</argument>
-                    <argument>-Drail.root=${project.basedir}/../..</argument>
-                    <argument>-Drail.maven=${maven.home}</argument>
-                    <argument>-Drail.mavenVersion=${maven.version}</argument>
-                    <argument>-Drail.args=${rail.args}</argument>
-                    <argument>-classpath</argument>
-                    <classpath />
-                    <argument>dev.handofffence.rails.RailMain</argument>
-                    <argument>${rail}</argument>
-                  </arguments>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-enforcer-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>rail-has-passed</id>
-                <phase>verify</phase>
-                <goals>
-                  <goal>enforce</goal>
-                </goals>
-                <configuration>
-                  <skip>false</skip>
-                  <rules>
-                    <requireFilesExist>
-                      <message>The rail ${rail} failed; see the output above.</message>
-                      <files>
-                        <file>${project.basedir}/../../target/rails/${rail}/passed</file>
-                      </files>
-                    </requireFilesExist>
-                  </rules>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

@@ -84,6 +84,9 @@ class GettingStartedRail {
         shop.destroy();
         shop.waitFor();
       }
+
+      admin.execute("create database shop_test owner shop");
+      assertThat(run("mvn -B test", Map.of())).contains("Tests run: 2, Failures: 0, Errors: 0");
     }
   }
 

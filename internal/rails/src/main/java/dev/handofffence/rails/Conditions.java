@@ -1,40 +1,97 @@
 package dev.handofffence.rails;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
-/** Preconditions and postconditions of rails. Each throws {@link RailException} on failure. */
+/**
+ * The prerequisites of steps, which throw {@link MissingPrerequisiteException}, and their
+ * postconditions, which throw {@link RailException}.
+ */
 final class Conditions {
+
+  private static final Pattern JAVA_VERSION = Pattern.compile("JAVA_VERSION=\"(\\d+)");
 
   private Conditions() {}
 
-  static void requireJdk(int minVersion) {
-    int actual = Runtime.version().feature();
-    if (actual < minVersion) {
-      throw new RailException(
-          "needs JDK " + minVersion + " or newer in JAVA_HOME; this is " + actual);
+  /**
+   * Returns the first JDK that is new enough: FENCE_NEWER_JDK, the current one, or one installed
+   * next to it.
+   */
+  static Path requireJdk(int minVersion) throws IOException {
+    Path current = Path.of(System.getProperty("java.home"));
+    List<Path> homes = new ArrayList<>();
+    Stream.ofNullable(System.getenv("FENCE_NEWER_JDK")).map(Path::of).forEach(homes::add);
+    homes.add(current);
+    try (Stream<Path> siblings = Files.list(current.resolve("..").normalize())) {
+      homes.addAll(siblings.sorted().toList());
     }
+    for (Path home : homes) {
+      if (Files.exists(home.resolve("bin/javac")) && Files.exists(home.resolve("release"))) {
+        Matcher version = JAVA_VERSION.matcher(Files.readString(home.resolve("release")));
+        if (version.find() && Integer.parseInt(version.group(1)) >= minVersion) {
+          return home.toAbsolutePath();
+        }
+      }
+    }
+    throw new MissingPrerequisiteException("JDK " + minVersion + " or newer in FENCE_NEWER_JDK");
   }
 
   /** Requires that the program is on the PATH and succeeds when it is called with the argument. */
   static void requireProgram(String name, String argument) {
-    if (Processes.output(java.nio.file.Path.of("."), name, argument) == null) {
-      throw new RailException("needs the program '" + name + "' on the PATH");
+    if (!succeeds(name, argument)) {
+      throw new MissingPrerequisiteException("the program '" + name + "' on the PATH");
     }
   }
 
-  /** Requires at least one test and no failures. */
-  static void allPassed(RailRun run) {
-    TestCounts tests = run.tests();
-    if (tests.run() == 0 || tests.failed() + tests.errors() > 0) {
-      throw new RailException("not every test passed: " + tests);
+  static void requireBrowser() {
+    if (Stream.of("chromium", "chromium-browser", "google-chrome")
+        .noneMatch(name -> succeeds(name, "--version"))) {
+      throw new MissingPrerequisiteException("Chromium or Google Chrome on the PATH");
     }
   }
 
+  /** Requires an installation with the replication tools, which the embedded server lacks. */
+  static void requirePostgres() {
+    String folder = System.getenv().getOrDefault("FENCE_PG_BIN", "");
+    if (!Stream.of("initdb", "pg_basebackup")
+        .allMatch(name -> succeeds(Path.of(folder, name).toString(), "--version"))) {
+      throw new MissingPrerequisiteException(
+          "PostgreSQL 17 or newer on the PATH or in FENCE_PG_BIN");
+    }
+  }
+
+  /**
+   * Requires the right to mount a disk. Root also needs a user namespace, in which it starts
+   * Patroni.
+   */
+  static void requirePrivileges() {
+    if (!("root".equals(System.getProperty("user.name"))
+        ? succeeds("unshare", "-U", "true")
+        : succeeds("sudo", "-n", "true"))) {
+      throw new MissingPrerequisiteException(
+          "a user with passwordless sudo, or root with user namespaces");
+    }
+  }
+
+  private static boolean succeeds(String program, String... arguments) {
+    return Processes.output(Path.of("."), program, arguments) != null;
+  }
+
+  /**
+   * Requires that no test was skipped, except for PostfixTest, which only root can run. The report
+   * names it.
+   */
   static void noneSkipped(RailRun run) {
-    if (run.tests().skipped() > 0) {
-      throw new RailException("tests were skipped: " + run.tests());
+    if (run.skippedTests().stream().anyMatch(test -> !test.equals("PostfixTest"))) {
+      throw new RailException("required tests were skipped");
     }
   }
 

@@ -2,6 +2,7 @@ package dev.handofffence.rails;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,18 +21,10 @@ final class Console {
     System.out.println(line);
   }
 
-  static void begin(String step) {
-    System.out.print("  " + step + " ... ");
-    System.out.flush();
-  }
-
-  static void end(int exit, long seconds) {
-    System.out.println((exit == 0 ? "ok, " : "exit " + exit + ", ") + seconds + " s");
-  }
-
   static void tail(Path log) {
     try {
-      List<String> lines = Files.readAllLines(log);
+      List<String> lines =
+          new String(Files.readAllBytes(log), StandardCharsets.UTF_8).lines().toList();
       lines.subList(Math.max(0, lines.size() - TAIL_LINES), lines.size()).forEach(Console::print);
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -80,12 +80,8 @@ final class Consumers {
   }
 
   private void verify(String step, Path project, String... extraArguments) throws IOException {
-    try {
-      run.maven(step, project, arguments("verify", extraArguments));
-    } finally {
-      run.collectResults(project);
-    }
-    if (Docker.isAvailable()) {
+    run.test(step, project, arguments("verify", extraArguments));
+    if (Image.isUsable()) {
       image.requireUsed(run);
     }
   }

@@ -10,10 +10,4 @@ final class Docker {
   static boolean isAvailable() {
     return DockerClientFactory.instance().isDockerAvailable();
   }
-
-  static void requireAvailable() {
-    if (!isAvailable()) {
-      throw new RailException("needs Docker, which is not available");
-    }
-  }
 }

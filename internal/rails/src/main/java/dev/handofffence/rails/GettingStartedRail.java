@@ -21,17 +21,12 @@ record GettingStartedRail(Versions versions) implements Rail {
     Conditions.requireProgram("psql", "--version");
     Conditions.requireProgram("curl", "--version");
     Publication publication =
-        Publication.of(run, versions, List.of("fence-core", "fence-spring-boot-starter"));
+        Publication.of(
+            run, versions, List.of("fence-core", "fence-test", "fence-spring-boot-starter"));
     Path source = publication.source();
     Repository repository = publication.repository();
     List<String> arguments = tutorialArguments(run, repository);
-    try {
-      run.maven("run the tutorials", source, arguments);
-    } finally {
-      run.collectResults(source);
-    }
-    Conditions.allPassed(run);
-    Conditions.noneSkipped(run);
+    run.test("run the tutorials", source, arguments);
   }
 
   /**

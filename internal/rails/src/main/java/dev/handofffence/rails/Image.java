@@ -24,21 +24,25 @@ record Image(String name, String pinned) {
   List<String> select(RailRun run) {
     String argument = "-D" + PROPERTY + '=' + name;
     if (!name.equals(pinned)) {
-      run.addOption(argument);
       run.addDeviation("Ran on the image " + name + ", not on the pinned image " + pinned + '.');
     }
-    run.ignoreExternalServer();
     return List.of("-Dfence.test.server=testcontainers", argument);
   }
 
-  /** Like {@link #select}, but falls back to the embedded server if Docker is not available. */
+  /**
+   * Returns whether Docker is available, and no option such as {@code -Ppg17} asks for the embedded
+   * server.
+   */
+  static boolean isUsable() {
+    return !Versions.read().get("runner.server").equals("embedded") && Docker.isAvailable();
+  }
+
+  /** Like {@link #select}, but falls back to the embedded server. */
   List<String> selectIfPossible(RailRun run) {
-    if (Docker.isAvailable()) {
+    if (isUsable()) {
       return select(run);
     }
-    run.addDeviation(
-        "Ran on the embedded server, not on the pinned image, because Docker is not available.");
-    run.ignoreExternalServer();
+    run.addDeviation("Ran on the embedded server, not on the pinned image in Docker.");
     return List.of("-Dfence.test.server=embedded");
   }
 

@@ -1,33 +1,44 @@
 package dev.handofffence.rails;
 
-import java.io.File;
 import java.io.IOException;
-import java.io.PrintStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.apache.maven.shared.invoker.DefaultInvocationRequest;
-import org.apache.maven.shared.invoker.DefaultInvoker;
-import org.apache.maven.shared.invoker.InvocationRequest;
-import org.apache.maven.shared.invoker.InvocationResult;
-import org.apache.maven.shared.invoker.MavenInvocationException;
+import java.util.concurrent.TimeUnit;
 
-/** Launches child builds with the current Maven installation and JDK. */
+/** Launches the builds of one step, which share a time limit. */
 final class MavenLauncher {
 
-  private final Path home;
+  private final Path program;
   private final List<String> commonArguments;
+  private final Duration limit;
+  private final long started = System.nanoTime();
   private final Map<String, String> environment = new LinkedHashMap<>();
 
-  MavenLauncher(Path home, List<String> commonArguments) {
-    this.home = home;
+  MavenLauncher(Path program, List<String> commonArguments) {
+    this(program, commonArguments, Duration.ofHours(2));
+  }
+
+  MavenLauncher(Path program, List<String> commonArguments, Duration limit) {
+    this.program = program;
     this.commonArguments = List.copyOf(commonArguments);
+    this.limit = limit;
+    setVariable("JAVA_HOME", System.getProperty("java.home"));
+    // EncapsulationCheck expects compiler messages in English.
+    setVariable(
+        "MAVEN_OPTS", System.getenv().getOrDefault("MAVEN_OPTS", "") + " -Duser.language=en");
   }
 
   List<String> commonArguments() {
     return commonArguments;
+  }
+
+  /** Returns the seed that the randomized tests use. */
+  static String seed() {
+    return System.getenv().getOrDefault("FENCE_TEST_SEED", "1");
   }
 
   /** Sets an environment variable for later builds. */
@@ -35,38 +46,43 @@ final class MavenLauncher {
     environment.put(name, value);
   }
 
-  /** Runs a build, writes its output to a log and returns its exit code. */
-  int run(Path directory, List<String> arguments, Path log) {
-    InvocationRequest request =
-        new DefaultInvocationRequest()
-            .setMavenHome(home.toFile())
-            .setJavaHome(new File(System.getProperty("java.home")))
-            .setBaseDirectory(directory.toFile())
-            .setBatchMode(true)
-            .setNoTransferProgress(true)
-            // EncapsulationCheck expects compiler messages in English.
-            .setMavenOpts(System.getenv().getOrDefault("MAVEN_OPTS", "") + " -Duser.language=en")
-            .addArg("-Dstyle.color=never")
-            .addArgs(commonArguments)
-            .addArgs(arguments);
-    environment.forEach(request::addShellEnvironment);
-    try (PrintStream output = new PrintStream(log.toFile(), StandardCharsets.UTF_8)) {
-      request.setOutputHandler(output::println).setErrorHandler(output::println);
-      InvocationResult result = new DefaultInvoker().execute(request);
-      if (result.getExecutionException() != null) {
-        throw new IllegalStateException("Maven did not finish", result.getExecutionException());
+  /**
+   * Runs a build, writes its output to a log and returns its exit code.
+   *
+   * @throws RailException if the time limit is reached, after stopping all processes of the build
+   */
+  int run(Path directory, List<String> arguments, Path log) throws IOException {
+    List<String> command =
+        new ArrayList<>(List.of(program.toString(), "-B", "-V", "-ntp", "-Dstyle.color=never"));
+    command.addAll(commonArguments);
+    command.addAll(arguments);
+    ProcessBuilder builder =
+        new ProcessBuilder(command)
+            .directory(directory.toFile())
+            .redirectErrorStream(true)
+            .redirectOutput(log.toFile());
+    builder.environment().putAll(environment);
+    builder.environment().remove("FENCE_TEST_JDBC_URL"); // the tests start their own servers
+    Process build = builder.start();
+    try {
+      build.getOutputStream().close();
+      if (!build.waitFor(limit.toNanos() - (System.nanoTime() - started), TimeUnit.NANOSECONDS)) {
+        throw new RailException("exceeded the limit of " + limit.toMinutes() + " minutes");
       }
-      return result.getExitCode();
-    } catch (IOException | MavenInvocationException e) {
-      throw new IllegalStateException("Cannot run Maven in " + directory, e);
+      return build.exitValue();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new RailException("interrupted");
+    } finally {
+      Processes.stopTree(build);
     }
   }
 
-  /** Describes the machine and tools for the rail's report. */
+  /** Describes the machine and tools for the report. */
   Map<String, String> system() {
     Map<String, String> system = new LinkedHashMap<>();
     system.put("java", System.getProperty("java.vm.version"));
-    system.put("maven", System.getProperty("rail.mavenVersion", ""));
+    system.put("maven", Versions.read().get("runner.maven"));
     system.put("os", System.getProperty("os.name") + ' ' + System.getProperty("os.arch"));
     system.put("processors", Integer.toString(Runtime.getRuntime().availableProcessors()));
     return system;

@@ -44,7 +44,6 @@ record OldestRail(Versions versions) implements Rail {
     new Consumers(run, publication, versions)
         .application("oldest versions", true, arguments.toArray(String[]::new));
     test(run);
-    Conditions.allPassed(run);
     Conditions.everyServer(run, "driver", Pattern.quote(oldest("postgresql")));
   }
 
@@ -53,11 +52,7 @@ record OldestRail(Versions versions) implements Rail {
     useOldestVersions(source.resolve("pom.xml"));
     List<String> arguments = new ArrayList<>(arguments(run));
     arguments.addAll(Image.of(versions).selectIfPossible(run));
-    try {
-      run.maven("test with the oldest versions", source, arguments);
-    } finally {
-      run.collectResults(source);
-    }
+    run.test("test with the oldest versions", source, arguments);
   }
 
   private static List<String> arguments(RailRun run) {

@@ -37,7 +37,9 @@ final class Published {
     for (String library : LIBRARIES) {
       Path parent = Files.isDirectory(source.resolve(library)) ? source : source.resolve("modules");
       Path target = parent.resolve(library).resolve("target");
-      jars.addAll(Folders.files(target, file -> isJarIn(target, file)));
+      if (Files.isDirectory(target)) {
+        jars.addAll(Folders.files(target, file -> isJarIn(target, file)));
+      }
     }
     return jars.toArray(Path[]::new);
   }

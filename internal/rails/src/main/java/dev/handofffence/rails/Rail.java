@@ -2,10 +2,12 @@ package dev.handofffence.rails;
 
 import java.io.IOException;
 
-/** A release check that builds and tests the project in a specific environment. */
+/** A step of {@code .ci/check}, which builds and tests its own copy of the project. */
 interface Rail {
 
-  /** Returns the name that selects this rail on the command line, as in {@code -Drail=packed}. */
+  /**
+   * Returns the name that selects this rail on the command line, as in {@code .ci/check packed}.
+   */
   String name();
 
   /**

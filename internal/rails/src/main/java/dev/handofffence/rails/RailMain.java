@@ -3,55 +3,54 @@ package dev.handofffence.rails;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** Runs one rail and exits with status 0 if it passes. */
+/** The program behind {@code .ci/check}. */
 public final class RailMain {
 
   private RailMain() {}
 
-  /** Runs the rail named by the first argument. */
-  public static void main(String[] arguments) {
-    System.exit(run(arguments[0]));
-  }
-
-  private static int run(String name) {
+  /**
+   * Runs the steps. The arguments are a snapshot of the source, which is deleted afterward, the
+   * mode, the steps' names separated by spaces, and any Maven options.
+   */
+  public static void main(String[] arguments) throws IOException {
+    Thread main = Thread.currentThread();
+    CompletableFuture<Boolean> finished = new CompletableFuture<>();
+    // On a signal, the main thread stops the current build and prints the table.
+    Runtime.getRuntime()
+        .addShutdownHook(
+            new Thread(
+                () -> {
+                  main.interrupt();
+                  finished.completeOnTimeout(false, 1, TimeUnit.MINUTES).join();
+                }));
+    Path snapshot = Path.of(arguments[0]);
+    int status = 1;
     try {
-      return run(Rails.named(name));
-    } catch (RailException | IOException e) {
+      List<String> options = List.of(arguments).subList(3, arguments.length);
+      Checks checks = new Checks(Path.of("").toAbsolutePath(), new SourceTree(snapshot), options);
+      status = run(checks, arguments[1], arguments[2]);
+    } catch (RailException e) {
       Console.print(String.valueOf(e.getMessage()));
-      return 1;
+    } finally {
+      Folders.delete(snapshot);
+      finished.complete(true);
     }
+    System.exit(status);
   }
 
-  private static int run(Rail rail) throws IOException {
-    Path root = Path.of(System.getProperty("rail.root")).toAbsolutePath().normalize();
-    List<String> commonArguments =
-        Stream.of(System.getProperty("rail.args", "").split(" "))
-            .filter(s -> !s.isEmpty())
-            .toList();
-    MavenLauncher maven =
-        new MavenLauncher(Path.of(System.getProperty("rail.maven")), commonArguments);
-    Console.print("rail " + rail.name());
-    RailRun run = new RailRun(rail.name(), root, maven);
-    return runAndReport(rail, run);
-  }
-
-  /** Runs the rail, records its outcome and returns the exit code. */
-  static int runAndReport(Rail rail, RailRun run) throws IOException {
-    try {
-      rail.run(run);
-    } catch (RailException | IOException e) {
-      run.failed(String.valueOf(e.getMessage()));
-      Console.print("rail " + rail.name() + " FAILED: " + e.getMessage());
-      return 1;
-    } catch (RuntimeException | Error e) {
-      run.failed(e.toString());
-      throw e;
+  private static int run(Checks checks, String mode, String names) throws IOException {
+    List<Rail> steps =
+        names.isBlank()
+            ? Rails.ALL
+            : Stream.of(names.strip().split(" ")).map(Rails::named).toList();
+    if (!mode.equals("--status")) {
+      checks.run(steps, mode.equals("--again"));
     }
-    run.passed();
-    Console.print("rail " + rail.name() + " passed: " + run.report());
-    run.deviations().forEach(deviation -> Console.print("  " + deviation));
-    return 0;
+    Console.print(checks.table(Rails.ALL));
+    return checks.allPassed(steps) ? 0 : 1;
   }
 }

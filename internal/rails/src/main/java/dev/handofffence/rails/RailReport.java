@@ -11,18 +11,21 @@ import org.jspecify.annotations.Nullable;
  *
  * @param rail the rail's name
  * @param outcome {@code PASSED} only if the rail finished and all its checks succeeded
- * @param failure the reason for a failure
+ * @param failure the reason for a failure, or the missing prerequisite
  * @param deviations how the run differed from the one that a release requires, such as another
  *     image
  * @param started ISO-8601 start time
  * @param finished ISO-8601 finish time
  * @param command the command line that executes the rail again
+ * @param seed the seed of the randomized tests
+ * @param options the Maven options that were passed to every build
  * @param source the commit and checksum of the tested source tree
  * @param system the operating system, processor count, and Java and Maven versions
  * @param runs the Maven commands that the rail executed, in order
  * @param artifacts the built artifacts
  * @param servers the properties of each PostgreSQL server that the tests used
  * @param tests totals of all test reports
+ * @param skippedTests the classes with skipped tests
  */
 record RailReport(
     String rail,
@@ -32,12 +35,15 @@ record RailReport(
     String started,
     @Nullable String finished,
     String command,
+    String seed,
+    List<String> options,
     SourceTree.Identity source,
     Map<String, String> system,
     List<Run> runs,
     List<Artifact> artifacts,
     List<Map<String, String>> servers,
-    TestCounts tests) {
+    TestCounts tests,
+    List<String> skippedTests) {
 
   /**
    * The rail's result. It is {@code PENDING} while the rail is running, and remains so if the
@@ -48,6 +54,8 @@ record RailReport(
     PENDING,
     @JsonProperty("failed")
     FAILED,
+    @JsonProperty("skipped")
+    SKIPPED,
     @JsonProperty("passed")
     PASSED
   }

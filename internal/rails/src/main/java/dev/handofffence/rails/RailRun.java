@@ -1,7 +1,7 @@
 package dev.handofffence.rails;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -12,6 +12,8 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +22,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class RailRun {
 
+  /** The lines with which Maven reports the failures that it was told to ignore. */
+  private static final Pattern FAILURE =
+      Pattern.compile(
+          "(?m)^\\[INFO] BUILD FAILURE|^\\[ERROR] .*(There are test failures|There was a timeout|SurefireBooterForkException|Tests run:)");
+
   private final String rail;
+  private final SourceTree tree;
   private final Path root;
   private final Path folder;
   private final MavenLauncher maven;
@@ -28,7 +36,8 @@ final class RailRun {
   private final String started = Instant.now().toString();
   private final List<RailReport.Run> runs = new ArrayList<>();
   private final List<RailReport.Artifact> artifacts = new ArrayList<>();
-  private final Set<String> options = new LinkedHashSet<>();
+  private final List<String> failures = new ArrayList<>();
+  private final Set<String> skippedTests = new TreeSet<>();
   private final Set<String> deviations = new LinkedHashSet<>();
   private final SourceTree.Identity source;
   private List<Map<String, String>> servers = List.of();
@@ -38,16 +47,14 @@ final class RailRun {
    * Writes an initial report, which marks the rail as unfinished ({@code pending}), and clears the
    * working directory.
    */
-  RailRun(String rail, Path root, MavenLauncher maven) throws IOException {
+  RailRun(String rail, Path root, SourceTree tree, MavenLauncher maven) throws IOException {
     this.rail = rail;
     this.root = root;
     this.maven = maven;
     this.folder = root.resolve("target/rails").resolve(rail);
-    this.file = new ReportFile(root.resolve("target/evidence"), rail);
-    this.source = new SourceTree(root).identity();
-    if (!maven.commonArguments().isEmpty()) {
-      addOption("-Drail.args='" + String.join(" ", maven.commonArguments()) + "'");
-    }
+    this.file = new ReportFile(root, rail);
+    this.tree = tree;
+    this.source = tree.identity();
     write(RailReport.Outcome.PENDING, null);
     Folders.delete(folder);
     Files.createDirectories(folder);
@@ -61,7 +68,7 @@ final class RailRun {
   /** Copies the source tree into the working directory and returns the copy's path. */
   Path copySource(String name) throws IOException {
     Path copy = path(name);
-    new SourceTree(root).copyTo(copy);
+    tree.copyTo(copy);
     return copy;
   }
 
@@ -70,27 +77,40 @@ final class RailRun {
     maven.setVariable(name, value);
   }
 
-  /** Makes the tests of later builds start their own PostgreSQL server. */
-  void ignoreExternalServer() {
-    setVariable("FENCE_TEST_JDBC_URL", "");
-  }
-
-  /** Adds an option to the reported command that repeats this run. */
-  void addOption(String option) {
-    options.add(option);
-  }
-
   /** Reports that this run differs from the one that a release requires. */
   void addDeviation(String deviation) {
     deviations.add(deviation);
   }
 
-  List<String> deviations() {
-    return List.copyOf(deviations);
+  /**
+   * Builds as many modules as possible. After a failure, the rail continues but can no longer pass.
+   */
+  void buildAll(String step, Path directory, List<String> arguments) throws IOException {
+    List<String> all = new ArrayList<>(arguments);
+    all.addAll(List.of("--fail-never", "-Dmaven.test.failure.ignore"));
+    int exit = tryMaven(step, directory, all);
+    String output = Files.readString(log(step), StandardCharsets.ISO_8859_1);
+    if (exit != 0 || !output.contains("[INFO] BUILD SUCCESS") || FAILURE.matcher(output).find()) {
+      Console.tail(log(step));
+      failures.add(step + " failed, see " + root.relativize(log(step)));
+    }
+  }
+
+  /** Like {@link #buildAll}, and also requires that at least one test runs and none fails. */
+  void test(String step, Path project, List<String> arguments) throws IOException {
+    int before = tests.run() - tests.skipped();
+    try {
+      buildAll(step, project, arguments);
+    } finally {
+      collectResults(project);
+    }
+    if (tests.run() - tests.skipped() == before) {
+      failures.add(step + " ran no tests");
+    }
   }
 
   /** Runs Maven and fails the rail on a nonzero exit code. */
-  void maven(String step, Path directory, List<String> arguments) {
+  void maven(String step, Path directory, List<String> arguments) throws IOException {
     if (tryMaven(step, directory, arguments) != 0) {
       Console.tail(log(step));
       throw new RailException(step + " failed, see " + root.relativize(log(step)));
@@ -98,12 +118,11 @@ final class RailRun {
   }
 
   /** Runs Maven and returns its exit code. */
-  int tryMaven(String step, Path directory, List<String> arguments) {
-    Console.begin(step);
+  int tryMaven(String step, Path directory, List<String> arguments) throws IOException {
+    Console.print("  " + step + ": " + root.relativize(log(step)));
     Instant begin = Instant.now();
     int exit = maven.run(directory, arguments, log(step));
     long seconds = Duration.between(begin, Instant.now()).toSeconds();
-    Console.end(exit, seconds);
     String command = "mvn " + String.join(" ", arguments);
     runs.add(new RailReport.Run(command.replace(root.toString(), "."), exit, seconds));
     return exit;
@@ -124,6 +143,12 @@ final class RailRun {
   /** Collects test counts and server properties from a finished build. */
   void collectResults(Path project) throws IOException {
     tests = tests.plus(TestCounts.sumReports(project));
+    skippedTests.addAll(TestCounts.classes(project, counts -> counts.skipped() > 0));
+    List<String> failed =
+        TestCounts.classes(project, counts -> counts.failed() + counts.errors() > 0);
+    if (!failed.isEmpty()) {
+      failures.add("tests failed in " + String.join(", ", failed));
+    }
     servers = ServerFacts.in(serverFactsDirectory());
   }
 
@@ -143,26 +168,27 @@ final class RailRun {
     return servers;
   }
 
-  /**
-   * Records that the rail passed and creates a marker file. The Maven build that started the rail
-   * fails if that file is missing.
-   */
-  void passed() throws IOException {
-    write(RailReport.Outcome.PASSED, null);
-    Files.createFile(path("passed"));
+  List<String> skippedTests() {
+    return List.copyOf(skippedTests);
   }
 
-  void failed(String reason) {
+  /** Runs the rail, and records and returns its outcome. */
+  RailReport.Outcome execute(Rail body) throws IOException {
     try {
-      write(RailReport.Outcome.FAILED, reason);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+      body.run(this);
+      Conditions.noneSkipped(this);
+    } catch (MissingPrerequisiteException e) {
+      write(RailReport.Outcome.SKIPPED, e.getMessage());
+      return RailReport.Outcome.SKIPPED;
+    } catch (RailException e) {
+      failures.add(String.valueOf(e.getMessage()));
+    } catch (IOException | RuntimeException e) {
+      failures.add(e.toString());
     }
-  }
-
-  /** Returns the report path relative to the repository root. */
-  Path report() {
-    return root.relativize(file.path());
+    RailReport.Outcome outcome =
+        failures.isEmpty() ? RailReport.Outcome.PASSED : RailReport.Outcome.FAILED;
+    write(outcome, failures.isEmpty() ? null : String.join("; ", failures));
+    return outcome;
   }
 
   private void write(RailReport.Outcome outcome, @Nullable String failure) throws IOException {
@@ -172,15 +198,18 @@ final class RailRun {
             rail,
             outcome,
             failure,
-            deviations(),
+            List.copyOf(deviations),
             started,
             finished,
-            ("mvn -q -pl internal/rails -Drail=" + rail + ' ' + String.join(" ", options)).strip(),
+            (".ci/check " + rail + ' ' + String.join(" ", maven.commonArguments())).strip(),
+            MavenLauncher.seed(),
+            maven.commonArguments(),
             source,
             maven.system(),
             runs,
             artifacts,
             servers,
-            tests));
+            tests,
+            skippedTests()));
   }
 }

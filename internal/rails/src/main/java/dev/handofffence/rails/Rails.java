@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Defines all rails and finds them by name. */
+/** Defines all steps and finds them by name. */
 final class Rails {
 
   /**
@@ -26,20 +26,26 @@ final class Rails {
 
   private static final Versions VERSIONS = Versions.read();
 
-  private static final List<Rail> ALL =
+  static final List<Rail> ALL =
       List.of(
+          new TestRail("full", run -> prepareTier(run, "-Pfull"), Rails::verifyImage),
+          new AnalysisRail(),
+          new TestRail("nightly", run -> prepareTier(run, "-Pnightly"), Rails::verifyImage),
+          new TestRail("scale", run -> prepareScaleRun()),
+          new TestRail("work-soak", run -> List.of("-Psoak", "-pl", "fence-core", "-am")),
+          new TestRail("ledger-soak", run -> prepareHistories("LedgerSoak")),
+          new TestRail("mutation-soak", run -> prepareHistories("MutationSoak")),
           new PackedRail(VERSIONS),
           new GettingStartedRail(VERSIONS),
           new JooqRail(VERSIONS),
           new OldestRail(VERSIONS),
           new ReproducibleRail(),
-          new TestRail("ordinary", run -> List.of("-Pfull", "-Pnightly"), run -> {}),
-          new TestRail("strict", Rails::prepareStrictRun, Rails::verifyStrictRun),
-          new TestRail("patroni", run -> preparePatroniRun(), Conditions::noneSkipped),
           new TestRail(
               "pgbouncer",
               run -> preparePooledRun(),
-              run -> Conditions.everyServer(run, "pooler", "PgBouncer .*")));
+              run -> Conditions.everyServer(run, "pooler", "PgBouncer .*")),
+          new TestRail("patroni", run -> preparePatroniRun()),
+          new TestRail("citus", run -> prepareCitusRun()));
 
   private Rails() {}
 
@@ -48,28 +54,54 @@ final class Rails {
         .filter(rail -> rail.name().equals(name))
         .findFirst()
         .orElseThrow(
-            () -> new RailException("no rail '" + name + "'; available rails: " + names()));
+            () -> new RailException("no step '" + name + "'; available steps: " + names()));
   }
 
   static String names() {
     return ALL.stream().map(Rail::name).collect(Collectors.joining(", "));
   }
 
-  private static List<String> prepareStrictRun(RailRun run) {
-    Docker.requireAvailable();
-    List<String> arguments = new ArrayList<>(List.of("-Pfull", "-Pnightly"));
-    arguments.addAll(Image.of(VERSIONS).select(run));
+  private static List<String> prepareTier(RailRun run, String profile) {
+    Conditions.requirePostgres();
+    Conditions.requireBrowser();
+    Conditions.requireProgram("promtool", "--version");
+    Conditions.requireProgram("node", "--version");
+    List<String> arguments = new ArrayList<>(List.of("verify", profile));
+    arguments.addAll(Image.of(VERSIONS).selectIfPossible(run));
     return arguments;
   }
 
-  private static void verifyStrictRun(RailRun run) {
-    Conditions.noneSkipped(run);
-    Image.of(VERSIONS).requireUsed(run);
+  private static void verifyImage(RailRun run) {
+    if (Image.isUsable()) {
+      Image.of(VERSIONS).requireUsed(run);
+    }
+  }
+
+  private static List<String> prepareScaleRun() {
+    Conditions.requirePostgres();
+    return List.of("test", "-Pscale");
+  }
+
+  private static List<String> prepareHistories(String test) {
+    Conditions.requirePostgres();
+    Conditions.requireProgram("promtool", "--version");
+    return List.of("-Psoak", "-pl", "modules/fence-test", "-am", "-Dtest=" + test);
+  }
+
+  private static List<String> prepareCitusRun() {
+    if (System.getenv().getOrDefault("FENCE_CITUS_URL", "").isBlank() && !Docker.isAvailable()) {
+      throw new MissingPrerequisiteException("Docker, or a cluster in FENCE_CITUS_URL");
+    }
+    return List.of("-Pcitus", "-pl", "consumer-it", "-am");
   }
 
   private static List<String> preparePooledRun() {
     Conditions.requireProgram("pgbouncer", "--version");
     return List.of(
+        "verify",
+        "-pl",
+        "consumer-it",
+        "-am",
         "-Dfence.test.pooler=pgbouncer",
         "-Dtest=" + POOLED_TESTS,
         "-Dsurefire.failIfNoSpecifiedTests=false");
@@ -79,6 +111,15 @@ final class Rails {
     List.of("patroni", "etcd", "pgbouncer", "promtool")
         .forEach(program -> Conditions.requireProgram(program, "--version"));
     Conditions.requireProgram("haproxy", "-v");
-    return List.of("-Ppatroni", "-Dtest=*PatroniIT", "-Dsurefire.failIfNoSpecifiedTests=false");
+    Conditions.requirePostgres();
+    Conditions.requirePrivileges();
+    return List.of(
+        "test",
+        "-Pnightly",
+        "-pl",
+        "internal/patroni-tests",
+        "-am",
+        "-Dtest=*PatroniIT",
+        "-Dsurefire.failIfNoSpecifiedTests=false");
   }
 }

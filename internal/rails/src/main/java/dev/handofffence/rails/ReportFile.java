@@ -1,11 +1,13 @@
 package dev.handofffence.rails;
 
+import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.Optional;
 
 /**
  * The JSON file that holds a {@link RailReport}. A rail first writes a report that marks the rail
@@ -15,16 +17,23 @@ import java.nio.file.StandardCopyOption;
 final class ReportFile {
 
   private static final ObjectMapper JSON =
-      new ObjectMapper().enable(SerializationFeature.INDENT_OUTPUT);
+      new ObjectMapper()
+          .enable(SerializationFeature.INDENT_OUTPUT)
+          .enable(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES);
 
   private final Path file;
 
-  ReportFile(Path folder, String rail) {
-    this.file = folder.resolve(rail + ".json");
+  ReportFile(Path root, String rail) {
+    this.file = root.resolve("target/evidence").resolve(rail + ".json");
   }
 
-  Path path() {
-    return file;
+  /** Returns the report, unless there is none or it has another version's format. */
+  Optional<RailReport> read() {
+    try {
+      return Optional.of(JSON.readValue(file.toFile(), RailReport.class));
+    } catch (IOException e) {
+      return Optional.empty();
+    }
   }
 
   void write(RailReport report) throws IOException {

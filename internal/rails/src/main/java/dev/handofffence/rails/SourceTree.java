@@ -33,7 +33,19 @@ final class SourceTree {
    * @param sha256 checksum of the actual file names and contents
    */
   record Identity(
-      @Nullable String commit, @Nullable String tree, @Nullable Boolean dirty, String sha256) {}
+      @Nullable String commit, @Nullable String tree, @Nullable Boolean dirty, String sha256) {
+
+    /** Returns whether both trees are the same commit, without uncommitted changes. */
+    boolean isSameCommit(Identity other) {
+      return commit != null && dirty != null && !dirty && equals(other);
+    }
+
+    String label() {
+      return commit == null
+          ? "unknown"
+          : commit.substring(0, 8) + (dirty == null || dirty ? "-dirty" : "");
+    }
+  }
 
   /** Copies the sources to isolate a rail from other builds. */
   void copyTo(Path target) throws IOException {
@@ -50,7 +62,7 @@ final class SourceTree {
       digest.update((file.getKey() + '\0').getBytes(java.nio.charset.StandardCharsets.UTF_8));
       digest.update(Sha256.of(file.getValue()).getBytes(java.nio.charset.StandardCharsets.UTF_8));
     }
-    String status = git("status", "--porcelain");
+    String status = git("status", "--porcelain", "--untracked-files=normal");
     return new Identity(
         git("rev-parse", "HEAD"),
         git("rev-parse", "HEAD^{tree}"),

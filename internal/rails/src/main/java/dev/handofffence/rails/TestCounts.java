@@ -1,10 +1,10 @@
 package dev.handofffence.rails;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.function.Predicate;
 import javax.xml.parsers.DocumentBuilderFactory;
 import javax.xml.parsers.ParserConfigurationException;
 import org.w3c.dom.Element;
@@ -24,15 +24,22 @@ record TestCounts(int run, int failed, int errors, int skipped) {
 
   /** Sums all Surefire reports under a directory. */
   static TestCounts sumReports(Path folder) throws IOException {
-    List<Path> reports;
-    try (Stream<Path> files = Files.walk(folder)) {
-      reports = files.filter(TestCounts::isReport).toList();
-    }
     TestCounts sum = NONE;
-    for (Path report : reports) {
+    for (Path report : Folders.files(folder, TestCounts::isReport)) {
       sum = sum.plus(of(report));
     }
     return sum;
+  }
+
+  /** Returns the simple names of the test classes under a directory whose counts match. */
+  static List<String> classes(Path folder, Predicate<TestCounts> filter) throws IOException {
+    List<String> names = new ArrayList<>();
+    for (Path report : Folders.files(folder, TestCounts::isReport)) {
+      if (filter.test(of(report))) {
+        names.add(report.getFileName().toString().replaceFirst("TEST-(?:.*\\.)?(.+)\\.xml", "$1"));
+      }
+    }
+    return names;
   }
 
   private static boolean isReport(Path file) {

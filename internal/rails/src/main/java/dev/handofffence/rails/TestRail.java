@@ -8,29 +8,27 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * A rail that runs the test suite in a specific environment, such as behind PgBouncer.
+ * A step that runs one Maven build with a part of the test suite.
  *
  * @param name the rail's name
- * @param before checks prerequisites and returns additional Maven arguments
+ * @param before checks prerequisites and returns the Maven arguments
  * @param after checks that the intended environment was used
  */
 record TestRail(String name, Function<RailRun, List<String>> before, Consumer<RailRun> after)
     implements Rail {
 
+  TestRail(String name, Function<RailRun, List<String>> before) {
+    this(name, before, run -> {});
+  }
+
   @Override
   public void run(RailRun run) throws IOException {
     List<String> arguments = before.apply(run);
     Path source = run.copySource("source");
-    List<String> all =
-        new ArrayList<>(List.of("verify", "-Dfence.facts=" + run.serverFactsDirectory()));
-    all.addAll(arguments);
-    try {
-      run.maven("build and test", source, all);
-    } finally {
-      run.collectResults(source);
-    }
+    List<String> all = new ArrayList<>(arguments);
+    all.add("-Dfence.facts=" + run.serverFactsDirectory());
+    run.test("build and test", source, all);
     run.addArtifacts(Published.jars(source));
-    Conditions.allPassed(run);
     after.accept(run);
   }
 }

@@ -36,7 +36,7 @@ final class Versions {
    */
   List<String> asArguments() {
     return properties.stringPropertyNames().stream()
-        .filter(name -> !name.endsWith(".image"))
+        .filter(name -> !name.endsWith(".image") && !name.startsWith("runner."))
         .sorted()
         .map(name -> "-D" + name + '=' + get(name))
         .toList();

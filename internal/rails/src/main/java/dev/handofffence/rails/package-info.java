@@ -1,7 +1,6 @@
 /**
- * The release checks, called rails. Each tests the packaged artifacts or a supported environment
- * and writes a report. For example, this command runs the rail named {@code packed}: {@code mvn -q
- * -pl internal/rails -Drail=packed}.
+ * The steps of {@code .ci/check}: the test tiers, and the rails, which test the packaged artifacts
+ * or a supported environment.
  */
 @NullMarked
 package dev.handofffence.rails;

@@ -22,12 +22,7 @@ class ConditionsTest {
 
   @BeforeEach
   void begin() throws IOException {
-    run = new RailRun("example", root, new MavenLauncher(root, List.of()));
-  }
-
-  @Test
-  void runWithoutTests_fails() {
-    assertThatThrownBy(() -> Conditions.allPassed(run)).isInstanceOf(RailException.class);
+    run = new RailRun("example", root, new SourceTree(root), new MavenLauncher(root, List.of()));
   }
 
   @Test
@@ -37,16 +32,7 @@ class ConditionsTest {
     run.collectResults(root);
 
     assertThat(run.tests()).isEqualTo(new TestCounts(7, 0, 0, 1));
-    assertThatCode(() -> Conditions.allPassed(run)).doesNotThrowAnyException();
     assertThatThrownBy(() -> Conditions.noneSkipped(run)).hasMessageContaining("skipped");
-  }
-
-  @Test
-  void runWithATestError_fails() throws IOException {
-    writeReport("a", 3, 0, 1, 0);
-    run.collectResults(root);
-
-    assertThatThrownBy(() -> Conditions.allPassed(run)).hasMessageContaining("not every test");
   }
 
   @Test
@@ -94,7 +80,7 @@ class ConditionsTest {
   void unknownRail_listsAvailableRails() {
     assertThatThrownBy(() -> Rails.named("unknown"))
         .hasMessageContaining("packed")
-        .hasMessageContaining("strict");
+        .hasMessageContaining("full");
   }
 
   @Test

@@ -1,7 +1,6 @@
 package dev.handofffence.rails;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -26,68 +25,67 @@ class ReportFileTest {
   @BeforeEach
   void beginAfterARunThatPassed() throws IOException {
     Files.writeString(root.resolve("file"), "text");
-    startRun().passed();
+    startRun().execute(stubRail(() -> {}));
     run = startRun();
   }
 
   private RailRun startRun() throws IOException {
-    return new RailRun("example", root, new MavenLauncher(root, List.of()));
+    return new RailRun("example", root, new SourceTree(root), new MavenLauncher(root, List.of()));
   }
 
   @Test
   void runThatWasKilled_staysPending() throws IOException {
     assertThat(outcome()).isEqualTo("pending");
     assertThat(read().get("finished").isNull()).isTrue();
-    assertThat(root.resolve("target/rails/example/passed")).doesNotExist();
   }
 
   @Test
   void failedCondition_isRecordedWithItsReason() throws IOException {
-    int exit = RailMain.runAndReport(stubRail(() -> failWith(new RailException("no server"))), run);
+    run.execute(stubRail(() -> failWith(new RailException("no server"))));
 
-    assertThat(exit).isNotZero();
     assertThat(outcome()).isEqualTo("failed");
     assertThat(read().get("failure").asText()).isEqualTo("no server");
-    assertThat(root.resolve("target/rails/example/passed")).doesNotExist();
   }
 
   @Test
-  void unexpectedError_isRecordedAndRethrown() throws IOException {
+  void unexpectedError_isRecorded() throws IOException {
     Rail broken = stubRail(() -> failWith(new IllegalStateException("broken")));
 
-    assertThatThrownBy(() -> RailMain.runAndReport(broken, run)).hasMessage("broken");
+    run.execute(broken);
     assertThat(outcome()).isEqualTo("failed");
   }
 
   @Test
   void successfulRun_recordsItsSource() throws IOException {
-    assertThat(RailMain.runAndReport(stubRail(() -> {}), run)).isZero();
+    run.execute(stubRail(() -> {}));
 
     assertThat(outcome()).isEqualTo("passed");
-    assertThat(read().get("command").asText())
-        .isEqualTo("mvn -q -pl internal/rails -Drail=example");
+    assertThat(read().get("command").asText()).isEqualTo(".ci/check example");
     assertThat(read().at("/source/sha256").asText()).hasSize(64);
-    assertThat(root.resolve("target/rails/example/passed")).exists();
   }
 
   @Test
   void pinnedImage_isNoDeviation() throws IOException {
     new Image("pinned", "pinned").select(run);
-    run.passed();
+    run.execute(stubRail(() -> {}));
 
     assertThat(read().get("deviations")).isEmpty();
   }
 
   @Test
   void otherImageAndArguments_areReported() throws IOException {
-    run = new RailRun("example", root, new MavenLauncher(root, List.of("-Ppg17", "-o")));
+    run =
+        new RailRun(
+            "example",
+            root,
+            new SourceTree(root),
+            new MavenLauncher(root, List.of("-Ppg17", "-o")));
     new Image("other", "pinned").select(run);
-    run.passed();
+    run.execute(stubRail(() -> {}));
 
     assertThat(read().at("/deviations/0").asText())
         .isEqualTo("Ran on the image other, not on the pinned image pinned.");
-    assertThat(read().get("command").asText())
-        .endsWith("-Drail=example -Drail.args='-Ppg17 -o' -Dfence.test.image=other");
+    assertThat(read().get("command").asText()).isEqualTo(".ci/check example -Ppg17 -o");
   }
 
   @Test
