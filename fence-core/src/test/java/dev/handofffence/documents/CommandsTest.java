@@ -25,7 +25,15 @@ class CommandsTest {
 
   private static final Set<String> PHASES =
       Set.of(
-          "clean", "compile", "generate-sources", "test", "package", "verify", "install", "deploy");
+          "clean",
+          "compile",
+          "generate-sources",
+          "test-compile",
+          "test",
+          "package",
+          "verify",
+          "install",
+          "deploy");
 
   /** Properties defined by Maven, its plugins or the tutorial's project. */
   private static final Set<String> STANDARD_PROPERTIES =
