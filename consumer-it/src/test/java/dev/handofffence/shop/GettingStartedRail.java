@@ -63,7 +63,9 @@ class GettingStartedRail {
               "spring.md",
               folder,
               text ->
-                  text.replace("0.1.0-SNAPSHOT", System.getProperty("fence.rail.version"))
+                  text.replaceAll(
+                          "(?<before><artifactId>fence-.*\\s*<version>)[^<]+",
+                          "${before}" + System.getProperty("fence.rail.version"))
                       .replace("localhost/shop", "localhost:" + port(server) + "/shop")
                       .replace("localhost:8080", "localhost:" + httpPort));
       assertThat(page.writeFiles()).hasSize(4);

@@ -193,14 +193,23 @@ class GettingStartedTest {
       String version = valueOf(property, pom);
       assertThat(page).contains("<version>" + version + "</version>", ":" + version + "\")");
     }
-    for (String property :
-        List.of("jackson.version", "flyway.version", "jooq.version", "revision")) {
+    for (String property : List.of("jackson.version", "flyway.version", "jooq.version")) {
       assertThat(Path.of("../docs/fence-execute.md"))
           .content()
           .contains("<version>" + valueOf(property, pom) + "</version>");
     }
-    assertThat(page).contains("fence-core:" + valueOf("revision", pom));
-    assertThat(page).contains("<fence.version>" + valueOf("revision", pom) + "<");
+    // The guides name the newest release, or the snapshot until there is one.
+    String library =
+        Pattern.compile("(?m)^## \\[(\\d.*)] - ")
+            .matcher(Files.readString(Path.of("../CHANGELOG.md")))
+            .results()
+            .map(heading -> heading.group(1))
+            .findFirst()
+            .orElse(valueOf("revision", pom));
+    assertThat(page).contains("fence-core:" + library + '"', "<fence.version>" + library + "<");
+    assertThat(Path.of("../docs/fence-execute.md"))
+        .content()
+        .contains("<version>" + library + "</version>");
   }
 
   private static String valueOf(String property, String pom) {
