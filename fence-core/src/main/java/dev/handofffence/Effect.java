@@ -6,7 +6,7 @@ package dev.handofffence;
 public enum Effect {
   /** The effect is confirmed, even if the confirmation arrived after the job had failed. */
   YES,
-  /** No attempt has had an effect so far. */
+  /** No attempt has had an effect so far, or the provider has reversed the effect. */
   NO,
   /**
    * The effect may have happened, because the job is running, pending or ambiguous. This value also

@@ -10,7 +10,7 @@ public enum WorkState {
   PENDING,
   /** Waiting for a reconciler or an operator. */
   SUSPENDED,
-  /** The effect occurred. */
+  /** The effect occurred. A later reversal changes {@link Work#effect}, but not this state. */
   SUCCEEDED,
   /** Failed without an effect. */
   FAILED,

@@ -31,7 +31,7 @@ public interface SettlementResult {
 
   /**
    * {@return the other listed jobs whose facts contradict each other, such as a failed job that was
-   * charged, a success that was reversed, or an outcome that an operator has overruled}
+   * charged, a success that was also rejected, or an outcome that an operator has overruled}
    */
   List<Job> contradicted();
 

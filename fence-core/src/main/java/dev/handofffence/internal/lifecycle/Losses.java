@@ -94,7 +94,7 @@ public final class Losses {
     return hasChanged ? Declaration.UNCOVERED : route.declaration();
   }
 
-  /** Whether the job has succeeded, and no operator has ruled out the effect since. */
+  /** Whether the job has succeeded, and its effect has not been ruled out or reversed since. */
   private boolean hasSucceeded() {
     return row.is(WorkState.SUCCEEDED) && row.effect != Effect.NO;
   }

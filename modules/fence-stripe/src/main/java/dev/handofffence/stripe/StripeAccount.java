@@ -32,7 +32,7 @@ public sealed interface StripeAccount extends StripeAdapters permits DefaultStri
    *
    * @param id the account's ID, which starts with {@code acct_}
    * @param apiKey a secret key, or a restricted key that can write PaymentIntents and refunds and
-   *     read charges. If it cannot read its account, the ID is not verified.
+   *     read charges and disputes. If it cannot read its account, the ID is not verified.
    * @return the account
    * @throws FenceException DUR100 if the ID or key is malformed, or stripe-java is older than 30
    */

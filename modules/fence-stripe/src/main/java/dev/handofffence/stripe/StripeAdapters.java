@@ -45,8 +45,8 @@ public sealed interface StripeAdapters permits StripeAccount, DefaultStripeAdapt
    *
    * @param <P> the payload type
    * @param params returns a new builder with the amount, currency, customer and payment method.
-   *     Without a customer, the reconciler can find a payment but cannot rule one out. For manual
-   *     capture, use {@link #hold}.
+   *     Without a customer, the reconciler has only Stripe's search, which can lag by an hour. For
+   *     manual capture, use {@link #hold}.
    * @return the adapter
    */
   <P> ProviderAdapter<P, String> payment(Function<P, PaymentIntentCreateParams.Builder> params);
