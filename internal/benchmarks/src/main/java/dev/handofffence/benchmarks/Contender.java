@@ -27,7 +27,8 @@ enum Contender {
   CONCURRENCY_LIMIT("Handoff Fence, a concurrency limit"),
   DB_SCHEDULER("db-scheduler"),
   DEFAULT_DB_SCHEDULER("db-scheduler"),
-  UNANALYZED_DB_SCHEDULER("db-scheduler, without ANALYZE");
+  STAGGERED_DB_SCHEDULER("db-scheduler, staggered"),
+  BEST_CASE_DB_SCHEDULER("db-scheduler, staggered, sequential scans");
 
   static final List<Contender> FEATURES =
       List.of(LABELS, ORDERING, SCOPES, PROVIDER, RATE_LIMIT, CONCURRENCY_LIMIT);
@@ -42,12 +43,17 @@ enum Contender {
     return this == FENCE || FEATURES.contains(this);
   }
 
+  /** Whether the workers start at different times, so that they take turns to poll. */
+  boolean isStaggered() {
+    return this == STAGGERED_DB_SCHEDULER || this == BEST_CASE_DB_SCHEDULER;
+  }
+
   JobQueue open(Shop shop) {
     return isFence() ? new Fence(shop) : new DbSchedulerQueue(shop);
   }
 
   AutoCloseable startWorker(Shop shop) {
-    return this == DEFAULT_DB_SCHEDULER || this == UNANALYZED_DB_SCHEDULER
+    return this == DEFAULT_DB_SCHEDULER || isStaggered()
         ? new DbSchedulerQueue(shop).startDefaultWorker()
         : open(shop).startWorker();
   }

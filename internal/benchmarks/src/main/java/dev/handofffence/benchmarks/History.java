@@ -33,16 +33,6 @@ final class History {
       DELETE FROM durable.dispatch
       """;
 
-  /** Like {@link #ANALYZE_BUSY_JOBS}, for db-scheduler. */
-  static final String ANALYZE_BUSY_TASKS =
-      """
-      INSERT INTO scheduled_tasks (task_name, task_instance, execution_time, picked, last_heartbeat, version)
-      SELECT 'charge', 'busy-' || n, clock_timestamp(), n <= 10, CASE WHEN n <= 10 THEN now() END, 1
-      FROM generate_series(1, 15) n;
-      ANALYZE scheduled_tasks;
-      DELETE FROM scheduled_tasks
-      """;
-
   /** Keeps autovacuum from replacing the statistics of both queues. */
   static final String KEEP_STATISTICS =
       """
@@ -91,6 +81,18 @@ final class History {
         DELETE FROM scheduled_tasks
         """
         .formatted(tasks, perSecond);
+  }
+
+  /** Like {@link #ANALYZE_BUSY_JOBS}, for db-scheduler and any number of waiting tasks. */
+  static String analyzeBusyTasks(int waiting) {
+    return """
+        INSERT INTO scheduled_tasks (task_name, task_instance, execution_time, picked, last_heartbeat, version)
+        SELECT 'charge', 'busy-' || n, clock_timestamp(), n <= 10, CASE WHEN n <= 10 THEN now() END, 1
+        FROM generate_series(1, 10 + %d) n;
+        ANALYZE scheduled_tasks;
+        DELETE FROM scheduled_tasks
+        """
+        .formatted(waiting);
   }
 
   /** Adds succeeded jobs with random keys, spread over the last 32 days. */

@@ -26,7 +26,11 @@ enum Scenario {
       Kind.LONG_REPORT,
       0,
       0,
-      List.of(Contender.FENCE, Contender.UNANALYZED_DB_SCHEDULER, Contender.DEFAULT_DB_SCHEDULER)),
+      List.of(
+          Contender.FENCE,
+          Contender.BEST_CASE_DB_SCHEDULER,
+          Contender.STAGGERED_DB_SCHEDULER,
+          Contender.DEFAULT_DB_SCHEDULER)),
   AGED_STORE(Kind.AGED, 0, 0, List.of(Contender.FENCE)),
   GENERATOR(Kind.GENERATOR, 0, 0, List.of(Contender.FENCE));
 

@@ -28,6 +28,9 @@ final class ScenarioTrials implements AutoCloseable {
   /** The payments per second in {@link Scenario#LONG_REPORT}. */
   private static final int LONG_REPORT_RATE = 50;
 
+  /** The default polling interval of db-scheduler. */
+  private static final int DB_SCHEDULER_POLL_SECONDS = 10;
+
   private final Scenario scenario;
   private final Contender contender;
   private final double scale;
@@ -78,13 +81,15 @@ final class ScenarioTrials implements AutoCloseable {
     } else if (scenario.kind == Scenario.Kind.LONG_REPORT) {
       holdSnapshot();
       int jobs = scaled(3_600 * LONG_REPORT_RATE);
-      boolean isFence = contender.isFence();
-      monitor.execute(
-          isFence
-              ? History.deadJobs(jobs, LONG_REPORT_RATE)
-              : History.deadTasks(jobs, LONG_REPORT_RATE));
-      if (contender != Contender.UNANALYZED_DB_SCHEDULER) {
-        monitor.execute(isFence ? History.ANALYZE_BUSY_JOBS : History.ANALYZE_BUSY_TASKS);
+      if (contender.isFence()) {
+        monitor.execute(History.deadJobs(jobs, LONG_REPORT_RATE));
+        monitor.execute(History.ANALYZE_BUSY_JOBS);
+      } else {
+        // On average, the orders of half a polling interval are waiting.
+        int usual = LONG_REPORT_RATE * DB_SCHEDULER_POLL_SECONDS / 2;
+        int waiting = contender == Contender.BEST_CASE_DB_SCHEDULER ? 5 : usual;
+        monitor.execute(History.deadTasks(jobs, LONG_REPORT_RATE));
+        monitor.execute(History.analyzeBusyTasks(waiting));
       }
     } else if (scenario.kind == Scenario.Kind.AGED) {
       monitor.execute(History.finishedJobs(scaled(300_000)));
@@ -194,7 +199,9 @@ final class ScenarioTrials implements AutoCloseable {
           order ->
               waits.add((System.nanoTime() - Objects.requireNonNull(placedAt.get(order))) / 1e6));
       opened.push(contender.startWorker(shop));
-      Thread.sleep(scaled(10_000 / 3)); // spreads db-scheduler's polls over their interval
+      if (contender.isStaggered()) {
+        Thread.sleep(scaled(1_000 * DB_SCHEDULER_POLL_SECONDS / 3));
+      }
     }
     Checkout checkout = openCheckout();
     placeOrders(checkout, LONG_REPORT_RATE, scaled(100)); // the first scans are not measured
