@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.operator.ErrorGroup;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkStatistics;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.postgres.LocalPostgres;
 import java.io.IOException;
 import java.util.Map;
@@ -26,7 +26,7 @@ class IncidentTest {
               .statistics(WorkStatistics.Period.DAY);
       assertThat(day.errors()).extracting(ErrorGroup::code).contains("http_503", "http_401");
       assertThat(day.trend()).contains(WorkStatistics.Trend.GROWING);
-      assertThat(day.count(WorkStatus.NEEDS_ATTENTION)).isEqualTo(1);
+      assertThat(day.count(DisplayStatus.NEEDS_ATTENTION)).isEqualTo(1);
     }
   }
 }

@@ -7,7 +7,7 @@ import dev.handofffence.fixture.SourceFiles;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.Settlement;
 import dev.handofffence.operator.WorkFilter;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.store.RetentionPolicy;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -46,7 +46,7 @@ class ChainsTest {
           Instant.class, List.of(TIME, Instant.EPOCH),
           Effect.class, List.of(Effect.NO, Effect.YES),
           WorkState.class, List.of(WorkState.READY, WorkState.FAILED),
-          WorkStatus.class, List.of(WorkStatus.RETRYING, WorkStatus.QUEUED));
+          DisplayStatus.class, List.of(DisplayStatus.RETRYING, DisplayStatus.QUEUED));
 
   @ParameterizedTest
   @ValueSource(
@@ -96,9 +96,9 @@ class ChainsTest {
 
   @Test
   void selection_cannotMoveToOtherJobs() {
-    assertRefused("state", () -> WorkFilter.byState(WorkState.FAILED).status(WorkStatus.QUEUED));
+    assertRefused("state", () -> WorkFilter.byState(WorkState.FAILED).status(DisplayStatus.QUEUED));
     assertRefused(
-        "state", () -> WorkFilter.all().status(WorkStatus.QUEUED).state(WorkState.FAILED));
+        "state", () -> WorkFilter.all().status(DisplayStatus.QUEUED).state(WorkState.FAILED));
     assertRefused("label tag", () -> WorkFilter.all().label("tag", "a").label("tag", "b"));
     assertRefused("scope", () -> FlowTarget.ofScope("a").inScope("b"));
     assertRefused(

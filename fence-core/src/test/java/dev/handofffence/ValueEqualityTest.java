@@ -4,7 +4,7 @@ import static java.time.Duration.ofDays;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.operator.Consequence;
-import dev.handofffence.operator.Explanation;
+import dev.handofffence.operator.StatusDescription;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.Preview;
@@ -70,9 +70,9 @@ class ValueEqualityTest {
         Preview.of(List.of(WorkRevision.of("a", ID, 1)), Map.of(), Map.of()),
         Preview.of(List.of(), Map.of("a", 1L), Map.of()),
         Preview.of(List.of(), Map.of(), Map.of(Consequence.RESENT_SAFELY, 1L)),
-        Explanation.of(new Wait(FlowWait.Reason.THROTTLED, Optional.of(FIRST))),
-        Explanation.of(new Wait(FlowWait.Reason.RATE_LIMIT, Optional.of(FIRST))),
-        Explanation.of(new Wait(FlowWait.Reason.THROTTLED, Optional.of(SECOND))),
+        StatusDescription.of(new Wait(FlowWait.Reason.THROTTLED, Optional.of(FIRST))),
+        StatusDescription.of(new Wait(FlowWait.Reason.RATE_LIMIT, Optional.of(FIRST))),
+        StatusDescription.of(new Wait(FlowWait.Reason.THROTTLED, Optional.of(SECOND))),
         policy,
         RetentionPolicy.of(ofDays(2), ofDays(7)),
         RetentionPolicy.of(ofDays(1), ofDays(8)),

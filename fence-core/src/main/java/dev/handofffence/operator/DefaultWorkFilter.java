@@ -52,7 +52,7 @@ final class DefaultWorkFilter implements WorkFilter {
   }
 
   @Override
-  public WorkFilter status(WorkStatus status) {
+  public WorkFilter status(DisplayStatus status) {
     return state(Objects.requireNonNull(status, "status").state())
         .with(copy -> copy.status = once("status", status(), status));
   }
@@ -198,7 +198,7 @@ final class DefaultWorkFilter implements WorkFilter {
   }
 
   @Override
-  public Optional<WorkStatus> status() {
+  public Optional<DisplayStatus> status() {
     return Optional.ofNullable(criteria.status);
   }
 
@@ -260,7 +260,7 @@ final class DefaultWorkFilter implements WorkFilter {
     @Nullable String key;
     @Nullable String keyPrefix;
     @Nullable WorkState state;
-    @Nullable WorkStatus status;
+    @Nullable DisplayStatus status;
     @Nullable UUID workId;
     @Nullable Long revision;
     @Nullable String scope;

@@ -15,7 +15,7 @@ public interface WorkCount {
   String contract();
 
   /** {@return the status of the jobs} */
-  WorkStatus status();
+  DisplayStatus status();
 
   /** {@return whether the jobs {@linkplain WorkView#needsAttention need a person}} */
   boolean needsAttention();

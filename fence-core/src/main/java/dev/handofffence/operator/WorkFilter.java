@@ -103,7 +103,7 @@ public sealed interface WorkFilter permits DefaultWorkFilter {
    * @param status the status
    * @return a copy with this condition
    */
-  WorkFilter status(WorkStatus status);
+  WorkFilter status(DisplayStatus status);
 
   /**
    * Matches the jobs that {@linkplain WorkView#needsAttention need a person}, in any state.
@@ -272,7 +272,7 @@ public sealed interface WorkFilter permits DefaultWorkFilter {
   Optional<String> reference();
 
   /** {@return the status, if set} */
-  Optional<WorkStatus> status();
+  Optional<DisplayStatus> status();
 
   /** {@return the state, if set} */
   Optional<WorkState> state();

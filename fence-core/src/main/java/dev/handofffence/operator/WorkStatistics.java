@@ -82,7 +82,7 @@ public interface WorkStatistics {
    * @param status the status of the jobs
    * @return the current number; 0 for a final status
    */
-  default long count(WorkStatus status) {
+  default long count(DisplayStatus status) {
     return unfinished().stream()
         .filter(each -> each.status() == status)
         .mapToLong(WorkCount::count)

@@ -50,14 +50,14 @@ public interface WorkView {
   WorkState state();
 
   /** {@return the state as the console and the CLI present it} */
-  WorkStatus status();
+  DisplayStatus status();
 
   /**
    * {@return whether the job needs a person} Every other unfinished job has a next automatic step.
    * A job needs a person in these cases (protocol, "Jobs that need attention"):
    *
    * <ul>
-   *   <li>Its status is {@link WorkStatus#NEEDS_ATTENTION}.
+   *   <li>Its status is {@link DisplayStatus#NEEDS_ATTENTION}.
    *   <li>It has finished, and its effect is unknown for a reason other than a failover.
    *   <li>It is neither finished nor pending after 25 claims, the first of them over 24 hours ago.
    *   <li>Its last ten claims could not run it, as after a bad release. It is still retried.

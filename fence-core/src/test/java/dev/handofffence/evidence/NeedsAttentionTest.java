@@ -13,7 +13,7 @@ import dev.handofffence.operator.LookupView;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkStatistics;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -40,7 +40,7 @@ class NeedsAttentionTest {
   void jobWithAPlannedLookup_isInTheBacklog() {
     shop.attempt(ORDER, Reply.TIME_OUT);
 
-    assertJob(WorkStatus.CHECKING, false);
+    assertJob(DisplayStatus.CHECKING, false);
     assertThat(shop.view(ORDER).nextLookupAt()).isPresent();
     assertThat(shop.counts().get(0).code()).contains("timeout");
     shop.store.database.execute("SELECT durable.sample_backlog()");
@@ -55,7 +55,7 @@ class NeedsAttentionTest {
     shop.reconciles = false;
     shop.run();
 
-    assertJob(WorkStatus.NEEDS_ATTENTION, true);
+    assertJob(DisplayStatus.NEEDS_ATTENTION, true);
     assertThat(shop.view(ORDER).nextLookupAt()).isEmpty();
     assertThat(findings()).contains("Jobs of charge-card that need attention: 1.");
   }
@@ -65,10 +65,10 @@ class NeedsAttentionTest {
     shop.lookupDelay = LookupDelay.unbounded();
     shop.ifAbsent = Evidence.notFound();
     shop.attempt(ORDER, Reply.TIME_OUT);
-    assertJob(WorkStatus.CHECKING, false);
+    assertJob(DisplayStatus.CHECKING, false);
 
     shop.runLater();
-    assertJob(WorkStatus.NEEDS_ATTENTION, true);
+    assertJob(DisplayStatus.NEEDS_ATTENTION, true);
     assertThat(shop.view(ORDER).lastLookup().map(LookupView::result))
         .contains(LookupView.Result.NOT_FOUND);
   }
@@ -100,14 +100,14 @@ class NeedsAttentionTest {
 
     shop.advance(Duration.ofHours(53));
     lookUp.run();
-    assertJob(WorkStatus.CHECKING, false);
+    assertJob(DisplayStatus.CHECKING, false);
     assertThat(shop.counts().get(0).age().toHours())
         .as("lag")
         .isEqualTo(lookups == Lookups.NEVER_RUN ? 52 : 0);
 
     shop.advance(Duration.ofHours(2));
     lookUp.run();
-    assertJob(WorkStatus.NEEDS_ATTENTION, true);
+    assertJob(DisplayStatus.NEEDS_ATTENTION, true);
     assertThat(shop.view(ORDER).nextLookupAt()).isPresent();
   }
 
@@ -119,24 +119,24 @@ class NeedsAttentionTest {
       shop.advance(Duration.ofMinutes(2));
       shop.run(work -> WorkExit.snooze("not_ready", Duration.ofMinutes(1)));
     }
-    assertJob(WorkStatus.SCHEDULED, false);
+    assertJob(DisplayStatus.SCHEDULED, false);
 
     shop.advance(Duration.ofDays(1));
     shop.run(work -> WorkExit.snooze("not_ready", Duration.ofMinutes(1)));
-    assertJob(WorkStatus.SCHEDULED, true);
+    assertJob(DisplayStatus.SCHEDULED, true);
 
     shop.cancel(ORDER);
-    assertJob(WorkStatus.CANCELED, false);
+    assertJob(DisplayStatus.CANCELED, false);
   }
 
   @Test
   void leaseThatNobodyRecovers_needsAttention() {
     shop.enqueue(ORDER);
     Consumer<Reply> resume = shop.freezeInSend(ORDER);
-    assertJob(WorkStatus.RUNNING, false);
+    assertJob(DisplayStatus.RUNNING, false);
 
     shop.advance(Duration.ofMinutes(6));
-    assertJob(WorkStatus.RUNNING, true);
+    assertJob(DisplayStatus.RUNNING, true);
     resume.accept(Reply.PAY);
   }
 
@@ -145,22 +145,22 @@ class NeedsAttentionTest {
   void disputedSuccess_needsAttentionUntilItIsResolved() {
     shop.attempt(ORDER, Reply.PAY);
     shop.webhook(shop.bank.first(ORDER).decline());
-    assertJob(WorkStatus.SUCCEEDED, true);
+    assertJob(DisplayStatus.SUCCEEDED, true);
     assertThat(statistics().unfinished()).isEmpty();
 
     shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
-    assertJob(WorkStatus.SUCCEEDED, false);
+    assertJob(DisplayStatus.SUCCEEDED, false);
   }
 
   @Test
   void finishedJobThatOnlyAFailoverPutsInDoubt_leavesTheAlertToTheFailover() {
     shop.fail(ORDER);
     shop.rotateEpoch();
-    assertJob(WorkStatus.FAILED, false);
+    assertJob(DisplayStatus.FAILED, false);
 
     shop.cancelAsOperator(shop.byId(ORDER)); // stores the loss
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
-    assertJob(WorkStatus.FAILED, false);
+    assertJob(DisplayStatus.FAILED, false);
   }
 
   @Tag("slow")
@@ -173,7 +173,7 @@ class NeedsAttentionTest {
     shop.cancelAsOperator(shop.byId(ORDER)); // stores the loss
 
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
-    assertJob(WorkStatus.SUCCEEDED, false);
+    assertJob(DisplayStatus.SUCCEEDED, false);
   }
 
   @Test
@@ -188,7 +188,7 @@ class NeedsAttentionTest {
     shop.correct(shop.byId(ORDER), Shop.evidence(payment).reference(payment.reference));
 
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
-    assertJob(WorkStatus.SUCCEEDED, true);
+    assertJob(DisplayStatus.SUCCEEDED, true);
   }
 
   @Tag("slow")
@@ -226,7 +226,7 @@ class NeedsAttentionTest {
         .extracting(Shop.Notification::effect)
         .containsExactly(Effect.YES, Effect.NO);
     assertThat(shop.status(ORDER, "effect")).isEqualTo("NO");
-    assertJob(WorkStatus.SUCCEEDED, false);
+    assertJob(DisplayStatus.SUCCEEDED, false);
   }
 
   @Tag("slow")
@@ -241,7 +241,7 @@ class NeedsAttentionTest {
     assertThat(shop.conflicts(ORDER)).isEmpty();
 
     shop.purge();
-    assertJob(WorkStatus.SUCCEEDED, true);
+    assertJob(DisplayStatus.SUCCEEDED, true);
 
     shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
     shop.run();
@@ -265,7 +265,7 @@ class NeedsAttentionTest {
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
   }
 
-  private void assertJob(WorkStatus status, boolean needsAttention) {
+  private void assertJob(DisplayStatus status, boolean needsAttention) {
     int expected = needsAttention ? 1 : 0;
     assertThat(shop.view(ORDER).status()).isEqualTo(status);
     assertThat(shop.view(ORDER).needsAttention()).isEqualTo(needsAttention);

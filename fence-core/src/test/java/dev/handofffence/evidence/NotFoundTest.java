@@ -23,7 +23,7 @@ import dev.handofffence.LookupDelay;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkExit;
 import dev.handofffence.evidence.Bank.Reply;
-import dev.handofffence.operator.Explanation;
+import dev.handofffence.operator.StatusDescription;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -149,7 +149,7 @@ class NotFoundTest {
     String worker = shop.details(ORDER).permits().get(0).worker().orElseThrow();
     assertThat(shop.view(ORDER).suspendReason()).contains(AWAITING_SENDER);
     assertThat(shop.view(ORDER).awaitedWorker()).contains(worker);
-    assertThat(Explanation.of(shop.view(ORDER), Optional.empty()).text()).endsWith(worker);
+    assertThat(StatusDescription.of(shop.view(ORDER), Optional.empty()).text()).endsWith(worker);
     assertThat(shop.bank.requests(ORDER)).isZero();
 
     resume.accept(reply);

@@ -12,13 +12,13 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
-import dev.handofffence.operator.Explanation;
+import dev.handofffence.operator.StatusDescription;
 import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkFilter;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.WorkView;
 import java.sql.Connection;
 import java.time.Duration;
@@ -181,17 +181,17 @@ class PendingOutcomeTest {
   @Test
   void details_reportStatusAndEffectAtEachStage() {
     Payment job = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
-    assertDetails(job, WorkStatus.QUEUED, Effect.NO, "free worker");
+    assertDetails(job, DisplayStatus.QUEUED, Effect.NO, "free worker");
     Runnable finish = job.blockInSend(Payment.pending("op_1"));
-    assertDetails(job, WorkStatus.RUNNING, Effect.UNKNOWN, "Claimed");
+    assertDetails(job, DisplayStatus.RUNNING, Effect.UNKNOWN, "Claimed");
     assertThat(job.details().runningAttempt().orElseThrow().worker()).isPresent();
     finish.run();
-    assertDetails(job, WorkStatus.PENDING, Effect.UNKNOWN, "provider");
+    assertDetails(job, DisplayStatus.PENDING, Effect.UNKNOWN, "provider");
     assertThat(job.details().reference()).contains("op_1");
     job.timeOut();
-    assertDetails(job, WorkStatus.NEEDS_ATTENTION, Effect.UNKNOWN, "did not arrive");
+    assertDetails(job, DisplayStatus.NEEDS_ATTENTION, Effect.UNKNOWN, "did not arrive");
     job.complete("op_1", Evidence.applied("ch_1"));
-    assertDetails(job, WorkStatus.SUCCEEDED, Effect.YES, "Confirmed");
+    assertDetails(job, DisplayStatus.SUCCEEDED, Effect.YES, "Confirmed");
     job.complete("op_1", Evidence.rejected("returned"));
     assertThat(job.details().work().effect()).isEqualTo(Effect.UNKNOWN);
   }
@@ -201,16 +201,16 @@ class PendingOutcomeTest {
     Payment job = new Payment(STORE, ProviderSafety.PROVIDER_KEYED);
     job.attempt(key -> WorkExit.reconcile("server_error"));
     job.resolve(Evidence.rejected("declined"));
-    assertDetails(job, WorkStatus.FAILED, Effect.NO, "Rejected");
+    assertDetails(job, DisplayStatus.FAILED, Effect.NO, "Rejected");
     job.complete("op_1", Evidence.applied("ch_1"));
     assertThat(job.details().work().effect()).isEqualTo(Effect.YES);
   }
 
   private static void assertDetails(
-      Payment job, WorkStatus status, Effect effect, String explanation) {
+      Payment job, DisplayStatus status, Effect effect, String explanation) {
     WorkDetails details = job.details();
     assertThat(details.work().status()).isEqualTo(status);
     assertThat(details.work().effect()).isEqualTo(effect);
-    assertThat(Explanation.of(details.work(), Optional.empty()).text()).contains(explanation);
+    assertThat(StatusDescription.of(details.work(), Optional.empty()).text()).contains(explanation);
   }
 }

@@ -60,7 +60,7 @@ class SearchTest {
       assertFinds(all.label("customer", "anna"), 3);
       assertFinds(all.reference("re_1"), 1);
       assertFinds(all.code("declined"), 1);
-      assertFinds(all.status(WorkStatus.RETRYING), 1);
+      assertFinds(all.status(DisplayStatus.RETRYING), 1);
       assertFinds(all.state(WorkState.FAILED), 1);
       assertFinds(all.state(WorkState.PENDING), 1);
       assertFinds(all.effect(Effect.UNKNOWN), 1);
@@ -71,7 +71,7 @@ class SearchTest {
     // These two have an index.
     assertThat(operator.search(WorkFilter.all().contract(refund.name()), 25, null).jobs())
         .hasSize(3);
-    assertThat(operator.search(WorkFilter.all().status(WorkStatus.RETRYING), 25, null).jobs())
+    assertThat(operator.search(WorkFilter.all().status(DisplayStatus.RETRYING), 25, null).jobs())
         .hasSize(1);
   }
 

@@ -85,19 +85,19 @@ class WorkOperatorTest {
     WorkFilter jobs = WorkFilter.all().contract(charge.name());
 
     Map.of(
-            WorkStatus.RETRYING,
+            DisplayStatus.RETRYING,
             retrying,
-            WorkStatus.QUEUED,
+            DisplayStatus.QUEUED,
             queued,
-            WorkStatus.SCHEDULED,
+            DisplayStatus.SCHEDULED,
             scheduled)
         .forEach(
             (status, id) -> {
               WorkView work = single(operator.list(jobs.status(status), 10));
               assertThat(work.workId()).isEqualTo(id);
               assertThat(work.status()).isEqualTo(status);
-              assertThat(Explanation.of(work, operator.flow().waiting(work)).until())
-                  .isEqualTo(status == WorkStatus.QUEUED ? Optional.empty() : work.dueAt());
+              assertThat(StatusDescription.of(work, operator.flow().waiting(work)).until())
+                  .isEqualTo(status == DisplayStatus.QUEUED ? Optional.empty() : work.dueAt());
               assertThat(operator.counts())
                   .filteredOn(count -> count.status() == status)
                   .singleElement()
@@ -106,7 +106,7 @@ class WorkOperatorTest {
 
     operator.flow().pause(FlowTarget.ofContract(charge.name()), AuditInfo.reason("outage"));
     assertThat(operator.list(jobs, 10))
-        .map(work -> Explanation.of(work, operator.flow().waiting(work)))
+        .map(work -> StatusDescription.of(work, operator.flow().waiting(work)))
         .allMatch(
             explanation ->
                 explanation.text().startsWith("Paused") && explanation.until().isEmpty());
@@ -118,7 +118,7 @@ class WorkOperatorTest {
         .doesNotHaveDuplicates();
     assertThat(
             Stream.of(FlowWait.Reason.values())
-                .map(reason -> Explanation.of(new Wait(reason, Optional.empty()))))
+                .map(reason -> StatusDescription.of(new Wait(reason, Optional.empty()))))
         .doesNotHaveDuplicates();
   }
 
@@ -132,7 +132,7 @@ class WorkOperatorTest {
 
     assertThat(ids(prefix)).containsExactlyInAnyOrder(first, second);
     assertThat(operator.cancel(prefix, AuditInfo.reason("test data")).changed()).isEqualTo(2);
-    assertThat(ids(prefix.status(WorkStatus.CANCELED))).containsExactlyInAnyOrder(first, second);
+    assertThat(ids(prefix.status(DisplayStatus.CANCELED))).containsExactlyInAnyOrder(first, second);
   }
 
   @Test

@@ -19,10 +19,10 @@ import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
 import dev.handofffence.operator.AuditInfo;
-import dev.handofffence.operator.Explanation;
+import dev.handofffence.operator.StatusDescription;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.WorkView;
 import dev.handofffence.worker.Worker;
 import java.sql.Connection;
@@ -106,12 +106,12 @@ class OrderingKeyTest {
     runAll();
 
     assertThat(started).containsExactly("first");
-    assertThat(view("third").status()).isEqualTo(WorkStatus.BLOCKED);
-    assertThat(Explanation.of(view("third"), Optional.empty()).text()).contains("Blocked by first");
+    assertThat(view("third").status()).isEqualTo(DisplayStatus.BLOCKED);
+    assertThat(StatusDescription.of(view("third"), Optional.empty()).text()).contains("Blocked by first");
     assertThat(view("first").blockedBy()).isEmpty();
     assertThat(inOrder()).containsExactly("first", "second", "third");
     assertThat(operator.counts())
-        .anyMatch(count -> count.status() == WorkStatus.BLOCKED && count.count() == 2);
+        .anyMatch(count -> count.status() == DisplayStatus.BLOCKED && count.count() == 2);
 
     switch (how) {
       case "ambiguous" -> operator.resolve(WorkFilter.byKey("first"), Evidence.applied(""), AUDIT);
@@ -159,7 +159,7 @@ class OrderingKeyTest {
     runAll();
 
     assertThat(started).containsExactly("first");
-    assertThat(view("second").status()).isEqualTo(WorkStatus.SCHEDULED);
+    assertThat(view("second").status()).isEqualTo(DisplayStatus.SCHEDULED);
   }
 
   @Test

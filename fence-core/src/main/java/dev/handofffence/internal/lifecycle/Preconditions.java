@@ -9,7 +9,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.codec.PayloadCodecs;
 import dev.handofffence.operator.WorkFilter;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import java.time.Instant;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
@@ -164,6 +164,6 @@ public final class Preconditions {
         && row.notBefore.isAfter(job.now())
         && !filter.namesJobs()
         && !filter.includesScheduled()
-        && filter.status().orElse(null) != WorkStatus.SCHEDULED;
+        && filter.status().orElse(null) != DisplayStatus.SCHEDULED;
   }
 }

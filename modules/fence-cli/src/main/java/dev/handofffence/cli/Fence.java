@@ -45,7 +45,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       ScheduleCommands.class,
       CallCommands.class,
       ConflictCommands.class,
-      ReconcileCommand.class,
+      SettlementCommands.class,
       AuditCommands.class,
       StatsCommand.class,
       ScopeCommands.class,

@@ -5,7 +5,7 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
@@ -58,7 +58,7 @@ final class FilterOptions {
         "Filters by state: ${COMPLETION-CANDIDATES}.",
         "Suspended jobs have the state CHECKING or NEEDS_ATTENTION."
       })
-  private @Nullable WorkStatus state;
+  private @Nullable DisplayStatus state;
 
   @Option(
       names = "--needs-attention",

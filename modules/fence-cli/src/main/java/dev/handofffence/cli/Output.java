@@ -8,7 +8,7 @@ import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkHistoryEntry;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.WorkView;
 import java.io.PrintWriter;
 import java.util.List;
@@ -127,7 +127,7 @@ final class Output {
     }
     if (work.state().isTerminal()) {
       return nextStepWhenFinished(work);
-    } else if (work.status() == WorkStatus.NEEDS_ATTENTION) {
+    } else if (work.status() == DisplayStatus.NEEDS_ATTENTION) {
       return nextStep(work.suspendReason().orElseThrow(), work);
     } else if (work.needsAttention()) {
       return "the job is making no progress; fix the cause that its history shows, or run: "

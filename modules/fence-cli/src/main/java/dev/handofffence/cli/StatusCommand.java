@@ -1,7 +1,7 @@
 package dev.handofffence.cli;
 
 import dev.handofffence.operator.WorkCount;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.WorkerView;
 import dev.handofffence.store.WorkStore;
 import java.sql.SQLException;
@@ -41,20 +41,20 @@ final class StatusCommand extends StoreCommand {
                 .filter(worker -> !worker.isLost())
                 .count(),
             operator().scopes().size(),
-            count(counts, WorkStatus.SCHEDULED),
-            count(counts, WorkStatus.BLOCKED),
-            count(counts, WorkStatus.QUEUED),
-            count(counts, WorkStatus.RUNNING),
-            count(counts, WorkStatus.RETRYING),
-            count(counts, WorkStatus.CHECKING),
-            count(counts, WorkStatus.PENDING),
+            count(counts, DisplayStatus.SCHEDULED),
+            count(counts, DisplayStatus.BLOCKED),
+            count(counts, DisplayStatus.QUEUED),
+            count(counts, DisplayStatus.RUNNING),
+            count(counts, DisplayStatus.RETRYING),
+            count(counts, DisplayStatus.CHECKING),
+            count(counts, DisplayStatus.PENDING),
             counts.stream().filter(WorkCount::needsAttention).mapToLong(WorkCount::count).sum(),
-            count(counts, WorkStatus.FAILED))
+            count(counts, DisplayStatus.FAILED))
         .printOne(out(), asJson);
     return ExitCode.OK;
   }
 
-  private static long count(List<WorkCount> counts, WorkStatus status) {
+  private static long count(List<WorkCount> counts, DisplayStatus status) {
     return counts.stream()
         .filter(count -> count.status() == status)
         .mapToLong(count -> count.count())

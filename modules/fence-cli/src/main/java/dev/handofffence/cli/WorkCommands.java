@@ -4,7 +4,7 @@ import dev.handofffence.Evidence;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.CommandWarning;
-import dev.handofffence.operator.Explanation;
+import dev.handofffence.operator.StatusDescription;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.LookupView;
 import dev.handofffence.operator.PermitState;
@@ -14,7 +14,7 @@ import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkError;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.WorkView;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -125,7 +125,7 @@ final class WorkCommands {
     private void show(WorkDetails details) {
       WorkView work = details.work();
       Optional<FlowWait> waiting = operator().flow().waiting(work);
-      Explanation explanation = Explanation.of(work, waiting);
+      StatusDescription explanation = StatusDescription.of(work, waiting);
       Optional<PermitView> running = details.runningAttempt();
       Optional<WorkContent> content = operator().content(work);
       Rows fields =
@@ -336,7 +336,7 @@ final class WorkCommands {
 
     /** Selects the named jobs if they are blocked now, whatever their status was before. */
     private static WorkFilter blocked(WorkFilter named) {
-      WorkFilter jobs = WorkFilter.all().status(WorkStatus.BLOCKED);
+      WorkFilter jobs = WorkFilter.all().status(DisplayStatus.BLOCKED);
       jobs = named.key().map(jobs::key).orElse(jobs);
       jobs = named.workId().map(jobs::workId).orElse(jobs);
       jobs = named.scope().map(jobs::scope).orElse(jobs);
@@ -442,7 +442,7 @@ final class WorkCommands {
       // A result or a reference limits the command to one job.
       if (outcome.isApplied && result == null && reference == null && !filter.namesJobs()) {
         throw usageError(
-            "A filter cannot show that effects happened. Name one job, or use fence reconcile with the provider's settlement report.");
+            "A filter cannot show that effects happened. Name one job, or use fence settlement apply with the provider's settlement report.");
       }
       return operator.resolve(filter, finding(), audit);
     }

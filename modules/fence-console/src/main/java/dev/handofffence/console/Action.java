@@ -9,7 +9,7 @@ import dev.handofffence.operator.CommandWarning;
 import dev.handofffence.operator.Consequence;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.WorkView;
 import java.time.Instant;
 import java.time.LocalDateTime;
@@ -88,7 +88,7 @@ enum Action {
   Optional<String> pointlessFor(WorkView work) {
     if (this != RETRY || work.state() != WorkState.READY) {
       return Optional.empty();
-    } else if (work.status() == WorkStatus.BLOCKED) {
+    } else if (work.status() == DisplayStatus.BLOCKED) {
       return Optional.of(
           "The job is blocked by "
               + work.blockedBy().orElse("an earlier job")

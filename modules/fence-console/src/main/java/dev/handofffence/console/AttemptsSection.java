@@ -6,7 +6,7 @@ import dev.handofffence.operator.ErrorSource;
 import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkError;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -75,7 +75,7 @@ record AttemptsSection(WorkDetails details, List<WorkError> errors, boolean show
 
   private Html outcome(PermitView permit) {
     return switch (permit.state()) {
-      case ADMITTED -> Labels.status(WorkStatus.RUNNING);
+      case ADMITTED -> Labels.status(DisplayStatus.RUNNING);
       case NO_EFFECT -> Labels.badge("no", "no effect");
       case APPLIED ->
           details.work().effect() == Effect.YES

@@ -107,7 +107,7 @@ final class BulkActionPage implements Submission {
           Layout.messageBox(
               "bad",
               "A search cannot show that effects happened. Select the jobs that you have checked with the provider,"
-                  + " or reconcile its settlement report with fence reconcile."));
+                  + " or check its settlement report with fence settlement apply."));
     }
     WorkFilter filter = isSelection ? WorkFilter.exactly(selectedRows()) : criteria.filter(context);
     CommandResult dryRun =

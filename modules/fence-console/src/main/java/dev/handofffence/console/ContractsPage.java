@@ -1,7 +1,7 @@
 package dev.handofffence.console;
 
 import dev.handofffence.operator.WorkCount;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -12,8 +12,8 @@ import java.util.stream.Stream;
 /** Shows job counts by contract and status. */
 final class ContractsPage {
 
-  private static final List<WorkStatus> STATES =
-      Stream.of(WorkStatus.values()).filter(status -> status != WorkStatus.SUCCEEDED).toList();
+  private static final List<DisplayStatus> STATES =
+      Stream.of(DisplayStatus.values()).filter(status -> status != DisplayStatus.SUCCEEDED).toList();
 
   private final PageContext context;
 
@@ -45,7 +45,7 @@ final class ContractsPage {
 
   private List<Object> row(String contract, List<WorkCount> counts) {
     List<Object> cells = new ArrayList<>(List.of(contract));
-    for (WorkStatus state : STATES) {
+    for (DisplayStatus state : STATES) {
       long number =
           counts.stream()
               .filter(count -> count.status() == state)

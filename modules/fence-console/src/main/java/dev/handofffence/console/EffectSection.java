@@ -6,7 +6,7 @@ import dev.handofffence.operator.LookupView;
 import dev.handofffence.operator.OutcomeView;
 import dev.handofffence.operator.WorkContent;
 import dev.handofffence.operator.WorkDetails;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.WorkView;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
@@ -43,13 +43,13 @@ record EffectSection(
         Labels.status(work),
         details
             .runningAttempt()
-            .filter(attempt -> work.status() == WorkStatus.RUNNING)
+            .filter(attempt -> work.status() == DisplayStatus.RUNNING)
             .map(Labels::running)
             .orElseGet(() -> Labels.situation(work, flowWait)),
         Labels.outcomeCode(work),
         work.lastLookup().map(EffectSection::lastLookup),
         work.nextLookupAt()
-            .filter(time -> work.status() != WorkStatus.CHECKING)
+            .filter(time -> work.status() != DisplayStatus.CHECKING)
             .map(time -> Layout.detail("Next lookup", Labels.timestamp(time))),
         Layout.detail("Provider key", Labels.code(work.providerKey())),
         details.reference().map(reference -> Layout.detail("Reference", Labels.code(reference))),

@@ -4,7 +4,7 @@ import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.FailoverAdmin;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.WorkOperator;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -54,7 +54,7 @@ final class FailoverSection implements Submission {
         dataLoss(failover),
         Labels.count(ambiguousJobs),
         failover.acknowledgedAt().isEmpty()
-            ? Labels.status(WorkStatus.NEEDS_ATTENTION)
+            ? Labels.status(DisplayStatus.NEEDS_ATTENTION)
             : failover.actor().map(actor -> actor + ": ").orElse("")
                 + failover.reason().orElse(""));
   }

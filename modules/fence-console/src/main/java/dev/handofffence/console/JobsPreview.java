@@ -6,7 +6,7 @@ import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.Consequence;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkRevision;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.WorkView;
 import java.util.List;
 import java.util.Map;
@@ -56,7 +56,7 @@ record JobsPreview(PageContext context, CommandResult dryRun) {
 
   private static Html plannedLookups(List<WorkView> jobs) {
     return jobs.stream()
-            .anyMatch(job -> job.status() == WorkStatus.CHECKING && !job.needsAttention())
+            .anyMatch(job -> job.status() == DisplayStatus.CHECKING && !job.needsAttention())
         ? Html.of(
             "<p><strong>Jobs that are checking with the provider recover by themselves.</strong></p>\n")
         : Html.EMPTY;

@@ -4,13 +4,13 @@ import dev.handofffence.Effect;
 import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.operator.ErrorSource;
-import dev.handofffence.operator.Explanation;
+import dev.handofffence.operator.StatusDescription;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkDetails;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.WorkView;
 import java.time.Duration;
 import java.time.Instant;
@@ -33,13 +33,13 @@ final class Labels {
 
   private Labels() {}
 
-  static Html status(WorkStatus status) {
+  static Html status(DisplayStatus status) {
     return badge(lower(status), lower(status).replace('_', ' '));
   }
 
   /** Renders a job's status. A success that no longer stands is not green. */
   static Html status(WorkView work) {
-    return work.status() == WorkStatus.SUCCEEDED && work.effect() != Effect.YES
+    return work.status() == DisplayStatus.SUCCEEDED && work.effect() != Effect.YES
         ? badge("plain", lower(work.status()))
         : status(work.status());
   }
@@ -61,7 +61,7 @@ final class Labels {
     };
   }
 
-  static Html explanation(Explanation explanation) {
+  static Html explanation(StatusDescription explanation) {
     return Html.of(
         "{}{}",
         explanation.text(),
@@ -72,9 +72,9 @@ final class Labels {
   static Html situation(WorkView work, Optional<FlowWait> wait) {
     return Html.of(
         "{}{}",
-        explanation(Explanation.of(work, wait)),
+        explanation(StatusDescription.of(work, wait)),
         work.nextLookupAt()
-            .filter(time -> work.status() == WorkStatus.CHECKING)
+            .filter(time -> work.status() == DisplayStatus.CHECKING)
             .map(time -> Html.of("; next at {}", timestamp(time))));
   }
 
@@ -201,7 +201,7 @@ final class Labels {
     } else if (!work.needsAttention()) {
       return work.effect() == Effect.UNKNOWN ? "No decision is needed." : "";
     }
-    return work.status() == WorkStatus.NEEDS_ATTENTION
+    return work.status() == DisplayStatus.NEEDS_ATTENTION
         ? nextStep(work.suspendReason().orElseThrow(), work.effect())
         : "The job is making no progress. Find the cause in its attempts and fix it, or cancel the job.";
   }

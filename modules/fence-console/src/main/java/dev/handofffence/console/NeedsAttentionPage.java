@@ -7,7 +7,7 @@ import dev.handofffence.operator.ForeignOperation;
 import dev.handofffence.operator.PauseView;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkCount;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,36 +53,36 @@ final class NeedsAttentionPage {
     addJobs(
         "Waiting for a decision",
         "These jobs are not expected to continue without an operator.",
-        needingAttention(counts).filter(count -> count.status() == WorkStatus.NEEDS_ATTENTION));
+        needingAttention(counts).filter(count -> count.status() == DisplayStatus.NEEDS_ATTENTION));
     addJobs(
         "Making no progress",
         "The deployed release cannot run these jobs, they have been repeating for over a day, or no worker has recovered their expired lease.",
         needingAttention(counts)
             .filter(
                 count ->
-                    !count.state().isTerminal() && count.status() != WorkStatus.NEEDS_ATTENTION));
+                    !count.state().isTerminal() && count.status() != DisplayStatus.NEEDS_ATTENTION));
     addPausesAndHolds();
     addJobs(
         "Retrying",
         "Attempts keep failing. Many jobs with one code usually indicate an outage.",
-        automatic(counts, WorkStatus.RETRYING));
+        automatic(counts, DisplayStatus.RETRYING));
     addJobs(
         CHECKING_TITLE,
         "A request got no clear answer, so the reconciler is looking it up. No decision is needed.",
-        automatic(counts, WorkStatus.CHECKING));
+        automatic(counts, DisplayStatus.CHECKING));
     addFailingCalls();
     addJobs(
         "Long-running",
         "The oldest attempt started over five minutes ago.",
-        late(counts, WorkStatus.RUNNING));
+        late(counts, DisplayStatus.RUNNING));
     addJobs(
         "Overdue",
         "The oldest job or lookup has been due for over five minutes. Check circuit breakers, pauses, limits and workers.",
-        Stream.concat(late(counts, WorkStatus.QUEUED), late(counts, WorkStatus.CHECKING)));
+        Stream.concat(late(counts, DisplayStatus.QUEUED), late(counts, DisplayStatus.CHECKING)));
     addJobs(
         "Blocked",
         "The oldest job has waited over five minutes for an earlier job with its ordering key.",
-        late(counts, WorkStatus.BLOCKED));
+        late(counts, DisplayStatus.BLOCKED));
     addWorkers();
     if (sections.isEmpty()) {
       sections.add(Layout.messageBox("good", "Nothing is stuck."));
@@ -97,7 +97,7 @@ final class NeedsAttentionPage {
             "After an outage, retry the {}. By default, a retry skips canceled and rejected jobs.",
             context.link("/work?state=failed&since=hour", "failures of the last hour")),
         counts.stream()
-            .filter(count -> count.status() == WorkStatus.FAILED && !isFinishedButUnknown(count)));
+            .filter(count -> count.status() == DisplayStatus.FAILED && !isFinishedButUnknown(count)));
     return context.page(
         "/attention", "Problems", Html.of("<div class=\"attention\">{}</div>", sections));
   }
@@ -110,11 +110,11 @@ final class NeedsAttentionPage {
     return counts.stream().filter(WorkCount::needsAttention);
   }
 
-  private static Stream<WorkCount> automatic(List<WorkCount> counts, WorkStatus status) {
+  private static Stream<WorkCount> automatic(List<WorkCount> counts, DisplayStatus status) {
     return counts.stream().filter(count -> count.status() == status && !count.needsAttention());
   }
 
-  private static Stream<WorkCount> late(List<WorkCount> counts, WorkStatus status) {
+  private static Stream<WorkCount> late(List<WorkCount> counts, DisplayStatus status) {
     return automatic(counts, status).filter(count -> count.age().compareTo(LATE_AFTER) > 0);
   }
 
@@ -144,7 +144,7 @@ final class NeedsAttentionPage {
                     .with(SearchCriteria.EFFECT, Labels.lower(count.effect()))
                     .with(
                         SearchCriteria.ATTENTION,
-                        count.needsAttention() && count.status() != WorkStatus.NEEDS_ATTENTION
+                        count.needsAttention() && count.status() != DisplayStatus.NEEDS_ATTENTION
                             ? "yes"
                             : "")
                     .query(),

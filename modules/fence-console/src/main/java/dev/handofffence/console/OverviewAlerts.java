@@ -4,7 +4,7 @@ import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkStatistics;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.WorkerView;
 import java.util.ArrayList;
 import java.util.List;
@@ -86,7 +86,7 @@ final class OverviewAlerts {
   private void addOutages(WorkStatistics statistics) {
     statistics.unfinished().stream()
         .filter(
-            count -> count.status() == WorkStatus.RETRYING || count.status() == WorkStatus.CHECKING)
+            count -> count.status() == DisplayStatus.RETRYING || count.status() == DisplayStatus.CHECKING)
         .filter(count -> count.code().isPresent() && !count.failingFor().isZero())
         .limit(MAX_OUTAGES)
         .forEach(
@@ -97,7 +97,7 @@ final class OverviewAlerts {
                         "<b>{}</b>: {} {} after <b>{}</b>, failing for {}.",
                         count.contract(),
                         Labels.count(count.count(), "job is", "jobs are"),
-                        count.status() == WorkStatus.CHECKING
+                        count.status() == DisplayStatus.CHECKING
                             ? "checking with the provider"
                             : "retrying",
                         count.code(),

@@ -4,7 +4,7 @@ import dev.handofffence.operator.ErrorGroup;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkStatistics;
 import dev.handofffence.operator.WorkStatistics.Period;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -23,14 +23,14 @@ final class OverviewPage {
    */
   private static final int MAX_CAUSES = 100;
 
-  private static final List<WorkStatus> STATUSES =
+  private static final List<DisplayStatus> STATUSES =
       List.of(
-          WorkStatus.SCHEDULED,
-          WorkStatus.QUEUED,
-          WorkStatus.RUNNING,
-          WorkStatus.RETRYING,
-          WorkStatus.CHECKING,
-          WorkStatus.PENDING);
+          DisplayStatus.SCHEDULED,
+          DisplayStatus.QUEUED,
+          DisplayStatus.RUNNING,
+          DisplayStatus.RETRYING,
+          DisplayStatus.CHECKING,
+          DisplayStatus.PENDING);
 
   private final PageContext context;
   private final String contract;
@@ -72,7 +72,7 @@ final class OverviewPage {
   }
 
   /** Returns the path of a job list. An empty contract name selects all contracts. */
-  static String jobs(String contract, WorkStatus status) {
+  static String jobs(String contract, DisplayStatus status) {
     return "/work?state=" + Labels.lower(status) + parameter("contract", contract);
   }
 
@@ -127,7 +127,7 @@ final class OverviewPage {
 
   /** Links to the search by status if that finds all the jobs, because it is faster. */
   private Html attentionTile(List<WorkCount> counts) {
-    WorkStatus status = WorkStatus.NEEDS_ATTENTION;
+    DisplayStatus status = DisplayStatus.NEEDS_ATTENTION;
     return tile(
         status,
         counts.stream().mapToLong(WorkCount::count).sum(),
@@ -136,10 +136,10 @@ final class OverviewPage {
             : "/work?attention=yes" + parameter("contract", contract));
   }
 
-  private Html tile(WorkStatus status, long count, String path) {
+  private Html tile(DisplayStatus status, long count, String path) {
     return Html.of(
         "<li><a class=\"{}\" href=\"{}\"><b>{}</b> {}</a></li>\n",
-        count > 0 && status == WorkStatus.NEEDS_ATTENTION ? "caution" : "",
+        count > 0 && status == DisplayStatus.NEEDS_ATTENTION ? "caution" : "",
         context.path(path),
         Labels.count(count),
         Labels.capitalized(status));

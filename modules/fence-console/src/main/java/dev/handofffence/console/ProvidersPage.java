@@ -4,7 +4,7 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Limit;
 import dev.handofffence.Problem;
 import dev.handofffence.operator.AuditInfo;
-import dev.handofffence.operator.Explanation;
+import dev.handofffence.operator.StatusDescription;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.PauseView;
@@ -12,7 +12,7 @@ import dev.handofffence.operator.ProviderView;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkStatistics;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -91,7 +91,7 @@ final class ProvidersPage implements Submission {
     providers.forEach(provider -> contracts.removeAll(provider.contracts()));
     Map<String, Long> running =
         counts.stream()
-            .filter(count -> count.status() == WorkStatus.RUNNING)
+            .filter(count -> count.status() == DisplayStatus.RUNNING)
             .collect(Collectors.toMap(WorkCount::contract, WorkCount::count, Long::sum));
     for (String contract : contracts) {
       FlowTarget target = FlowTarget.ofProvider(contract);
@@ -151,7 +151,7 @@ final class ProvidersPage implements Submission {
   static Html state(ProviderView provider) {
     return provider
         .waiting()
-        .map(Explanation::of)
+        .map(StatusDescription::of)
         .map(Labels::explanation)
         .orElse(Labels.badge("succeeded", "active"));
   }
@@ -165,7 +165,7 @@ final class ProvidersPage implements Submission {
         counts.stream()
             .filter(
                 count ->
-                    (count.status() == WorkStatus.RETRYING || count.status() == WorkStatus.CHECKING)
+                    (count.status() == DisplayStatus.RETRYING || count.status() == DisplayStatus.CHECKING)
                         && count.code().isPresent())
             .filter(count -> provider.contracts().contains(count.contract()))
             .toList();
@@ -340,7 +340,7 @@ final class ProvidersPage implements Submission {
             .filter(count -> contracts.contains(count.contract()))
             .filter(
                 count ->
-                    count.status() == WorkStatus.QUEUED || count.status() == WorkStatus.RETRYING)
+                    count.status() == DisplayStatus.QUEUED || count.status() == DisplayStatus.RETRYING)
             .mapToLong(WorkCount::count)
             .sum();
     return Html.of(

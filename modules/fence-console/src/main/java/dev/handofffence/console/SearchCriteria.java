@@ -5,7 +5,7 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -88,7 +88,7 @@ record SearchCriteria(Map<String, String> fields) {
     return new SearchCriteria(fields);
   }
 
-  static SearchCriteria of(String contract, WorkStatus state, String code) {
+  static SearchCriteria of(String contract, DisplayStatus state, String code) {
     Map<String, String> fields = new LinkedHashMap<>();
     fields.put(CONTRACT, contract);
     fields.put(STATE, Labels.lower(state));
@@ -153,7 +153,7 @@ record SearchCriteria(Map<String, String> fields) {
             case LABEL -> byLabel(context, filter, value);
             case REFERENCE -> filter.reference(value);
             case SCOPE -> filter.scope(value);
-            case STATE -> filter.status(parse(STATE, WorkStatus.values(), value));
+            case STATE -> filter.status(parse(STATE, DisplayStatus.values(), value));
             case ATTENTION -> filter.needingAttention();
             case EFFECT -> filter.effect(parse(EFFECT, Effect.values(), value));
             case CONTRACT -> filter.contract(value);

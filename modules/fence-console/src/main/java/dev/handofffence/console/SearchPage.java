@@ -7,7 +7,7 @@ import dev.handofffence.WorkState;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.SearchResult;
 import dev.handofffence.operator.WorkFilter;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.WorkView;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -158,7 +158,7 @@ final class SearchPage {
     return Html.of(
         "<nav class=\"states\" aria-label=\"States\">{}{}</nav>",
         state("", "All"),
-        Arrays.stream(WorkStatus.values())
+        Arrays.stream(DisplayStatus.values())
             .map(status -> state(Labels.lower(status), Labels.capitalized(status)))
             .toList());
   }
@@ -245,10 +245,10 @@ final class SearchPage {
   private Html details(WorkView work) {
     if (work.hasFailingCall() && work.state().isTerminal()) {
       return Html.of("{} {}", Labels.outcomeCode(work), Labels.badge("urgent", "callback failing"));
-    } else if (work.status() == WorkStatus.SUCCEEDED) {
+    } else if (work.status() == DisplayStatus.SUCCEEDED) {
       return Html.EMPTY;
     }
-    if (work.status() == WorkStatus.RUNNING) {
+    if (work.status() == DisplayStatus.RUNNING) {
       return context
           .operator()
           .details(work)

@@ -7,14 +7,14 @@ import dev.handofffence.WorkState;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.Consequence;
-import dev.handofffence.operator.Explanation;
+import dev.handofffence.operator.StatusDescription;
 import dev.handofffence.operator.WorkContent;
 import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkHistoryEntry;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkRevision;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.WorkView;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -256,7 +256,7 @@ final class WorkPage implements Submission {
               : Html.of("<ul class=\"choices\">{}</ul><p>You have read-only access.</p>", choices));
     }
     boolean isLookedUp =
-        work.status() == WorkStatus.CHECKING
+        work.status() == DisplayStatus.CHECKING
             || (work.isAmbiguous() && work.lastLookup().isPresent());
     if (isLookedUp && !work.needsAttention() && submitted("action").isEmpty()) {
       return Layout.section(
@@ -435,7 +435,7 @@ final class WorkPage implements Submission {
                     .map(
                         wait ->
                             Layout.detail(
-                                "Delayed by", Labels.explanation(Explanation.of(wait))))));
+                                "Delayed by", Labels.explanation(StatusDescription.of(wait))))));
     return page.offer(PATH + id(), Plan.dangerous(action.label(), action.warning(), details));
   }
 

@@ -14,7 +14,7 @@ import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkStatistics;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.WorkView;
 import dev.handofffence.worker.Worker;
 import java.io.IOException;
@@ -70,7 +70,7 @@ class OutageTest {
     console.sql(
         "UPDATE durable.provider_state SET open_until = open_until + interval '10 minutes'");
 
-    assertThat(statistics().backlog()).isEqualTo(JOBS - jobs(WorkStatus.SUCCEEDED).size());
+    assertThat(statistics().backlog()).isEqualTo(JOBS - jobs(DisplayStatus.SUCCEEDED).size());
     assertThat(page("/"))
         .contains(
             "Requests to <b>ship-parcel</b> are failing", "http_503", "<b>0</b> Needs attention");
@@ -102,7 +102,7 @@ class OutageTest {
     WorkOperator.of(console.dataSource("operator"))
         .resolve(waiting, Evidence.ruledOut(), AuditInfo.reason("nothing is queued"));
     runAfter(Duration.ofMinutes(1));
-    assertThat(jobs(WorkStatus.SUCCEEDED)).hasSize(JOBS);
+    assertThat(jobs(DisplayStatus.SUCCEEDED)).hasSize(JOBS);
     assertThat(shipped).hasSize(JOBS).doesNotHaveDuplicates();
   }
 
@@ -129,7 +129,7 @@ class OutageTest {
     return body;
   }
 
-  private List<WorkView> jobs(WorkStatus status) {
+  private List<WorkView> jobs(DisplayStatus status) {
     return operator.list(WorkFilter.all().status(status), JOBS);
   }
 

@@ -3,7 +3,7 @@ package dev.handofffence.spring;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkOperator;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.WorkerView;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
@@ -56,7 +56,7 @@ final class FenceEndpoint {
 
   private static boolean isOverdue(WorkCount count) {
     return count.state() == WorkState.READY
-        && count.status() != WorkStatus.BLOCKED
+        && count.status() != DisplayStatus.BLOCKED
         && count.age().compareTo(OVERDUE_AFTER) > 0;
   }
 

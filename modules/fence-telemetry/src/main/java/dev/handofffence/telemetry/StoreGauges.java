@@ -10,7 +10,7 @@ import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkStatistics;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
@@ -167,7 +167,7 @@ final class StoreGauges implements AutoCloseable {
   }
 
   void update(List<WorkCount> counts, boolean hasPauses) {
-    Predicate<WorkCount> isBlocked = each -> each.status() == WorkStatus.BLOCKED;
+    Predicate<WorkCount> isBlocked = each -> each.status() == DisplayStatus.BLOCKED;
     Predicate<WorkCount> isWaiting =
         isBlocked
             .negate()
@@ -179,12 +179,12 @@ final class StoreGauges implements AutoCloseable {
         hasPauses ? counts.stream().filter(isWaiting) : Stream.empty(),
         WorkCount::unpausedAge);
     queued.set(
-        counts.stream().filter(each -> each.status() == WorkStatus.QUEUED),
+        counts.stream().filter(each -> each.status() == DisplayStatus.QUEUED),
         each -> Tags.of("contract", each.contract()),
         WorkCount::count);
     setJobs(
-        retrying, counts, each -> each.status() == WorkStatus.RETRYING && each.code().isPresent());
-    setJobs(checking, counts, each -> each.status() == WorkStatus.CHECKING);
+        retrying, counts, each -> each.status() == DisplayStatus.RETRYING && each.code().isPresent());
+    setJobs(checking, counts, each -> each.status() == DisplayStatus.CHECKING);
     setJobs(pending, counts, each -> each.state() == WorkState.PENDING);
   }
 

@@ -11,7 +11,7 @@ import dev.handofffence.operator.ProviderView;
 import dev.handofffence.operator.ScheduleView;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkCount;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.WorkView;
 import java.time.Duration;
 import java.time.Instant;
@@ -39,7 +39,7 @@ final class StubViews {
 
   record Jobs(
       String contract,
-      WorkStatus status,
+      DisplayStatus status,
       Optional<String> code,
       Effect effect,
       long count,
@@ -49,7 +49,7 @@ final class StubViews {
       implements WorkCount {
     @Override
     public boolean needsAttention() {
-      return status == WorkStatus.NEEDS_ATTENTION;
+      return status == DisplayStatus.NEEDS_ATTENTION;
     }
   }
 

@@ -13,7 +13,7 @@ import dev.handofffence.operator.ScheduleView;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkOperator;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.WorkView;
 import dev.handofffence.worker.Worker;
 import dev.handofffence.worker.WorkerHealth;
@@ -135,7 +135,7 @@ class WorkMetricsTest {
           List.of(
               new StubViews.Jobs(
                   "ship",
-                  WorkStatus.CHECKING,
+                  DisplayStatus.CHECKING,
                   Optional.of("http_503"),
                   Effect.UNKNOWN,
                   9,
@@ -144,7 +144,7 @@ class WorkMetricsTest {
                   Duration.ZERO),
               new StubViews.Jobs(
                   "charge-card",
-                  WorkStatus.QUEUED,
+                  DisplayStatus.QUEUED,
                   Optional.empty(),
                   Effect.NO,
                   3,
@@ -153,7 +153,7 @@ class WorkMetricsTest {
                   Duration.ZERO),
               new StubViews.Jobs(
                   "charge-card",
-                  WorkStatus.RETRYING,
+                  DisplayStatus.RETRYING,
                   Optional.of("provider_503"),
                   Effect.NO,
                   2,
@@ -162,7 +162,7 @@ class WorkMetricsTest {
                   Duration.ZERO),
               new StubViews.Jobs(
                   "charge-card",
-                  WorkStatus.RETRYING,
+                  DisplayStatus.RETRYING,
                   Optional.of("provider_503"),
                   Effect.UNKNOWN,
                   4,
@@ -171,7 +171,7 @@ class WorkMetricsTest {
                   Duration.ZERO),
               new StubViews.Jobs(
                   "charge-card",
-                  WorkStatus.NEEDS_ATTENTION,
+                  DisplayStatus.NEEDS_ATTENTION,
                   Optional.of("ambiguous_outcome"),
                   Effect.UNKNOWN,
                   1,
@@ -180,7 +180,7 @@ class WorkMetricsTest {
                   Duration.ZERO),
               new StubViews.Jobs(
                   "charge-card",
-                  WorkStatus.BLOCKED,
+                  DisplayStatus.BLOCKED,
                   Optional.empty(),
                   Effect.NO,
                   2,
@@ -189,7 +189,7 @@ class WorkMetricsTest {
                   Duration.ZERO),
               new StubViews.Jobs(
                   "charge-card",
-                  WorkStatus.FAILED,
+                  DisplayStatus.FAILED,
                   Optional.of("declined"),
                   Effect.NO,
                   7,

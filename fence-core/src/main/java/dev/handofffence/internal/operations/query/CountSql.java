@@ -18,7 +18,7 @@ import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.operator.ErrorSource;
 import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.WorkCount;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -74,7 +74,7 @@ public final class CountSql {
             row ->
                 new Views.WorkCount(
                     row.get(sameColumn(source, COUNT_JOBS.CONTRACT_NAME)),
-                    Enums.of(WorkStatus.class, row.get(sameColumn(source, COUNT_JOBS.STATUS))),
+                    Enums.of(DisplayStatus.class, row.get(sameColumn(source, COUNT_JOBS.STATUS))),
                     Optional.ofNullable(row.get(sameColumn(source, COUNT_JOBS.CODE))),
                     Enums.of(Effect.class, row.get(sameColumn(source, COUNT_JOBS.EFFECT))),
                     row.get(sameColumn(source, COUNT_JOBS.JOBS)),

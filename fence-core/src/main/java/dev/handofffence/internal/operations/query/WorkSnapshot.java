@@ -5,7 +5,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.LookupView;
 import dev.handofffence.operator.SuspendReason;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.WorkView;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -30,7 +30,7 @@ record WorkSnapshot(
     ProviderSafety providerSafety,
     String resultFormat,
     WorkState state,
-    WorkStatus status,
+    DisplayStatus status,
     boolean needsAttention,
     Optional<Instant> nextLookupAt,
     Optional<LookupView> lastLookup,

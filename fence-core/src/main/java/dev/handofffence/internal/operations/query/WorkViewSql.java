@@ -36,7 +36,7 @@ import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.WorkReader;
 import dev.handofffence.operator.LookupView;
 import dev.handofffence.operator.SuspendReason;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.WorkView;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -192,7 +192,7 @@ public final class WorkViewSql {
         Enums.of(ProviderSafety.class, row.get(PROVIDER_SAFETY)),
         row.get(CONTRACT.RESULT_FORMAT),
         state,
-        Enums.of(WorkStatus.class, row.get(WORK_STATE.STATUS)),
+        Enums.of(DisplayStatus.class, row.get(WORK_STATE.STATUS)),
         row.get(WORK_STATE.NEEDS_ATTENTION),
         Optional.ofNullable(row.get(WORK_STATE.NEXT_LOOKUP_AT)),
         Optional.ofNullable(row.get(WORK_STATE.LOOKUP_RESULT))

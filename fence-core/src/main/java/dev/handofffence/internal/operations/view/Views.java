@@ -8,7 +8,7 @@ import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.PermitState;
 import dev.handofffence.operator.ScopeState;
 import dev.handofffence.operator.SettlementLine;
-import dev.handofffence.operator.WorkStatus;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.WorkView;
 import dev.handofffence.store.WorkStore;
 import java.time.Duration;
@@ -235,7 +235,7 @@ public final class Views {
 
   public record WorkCount(
       String contract,
-      WorkStatus status,
+      DisplayStatus status,
       Optional<String> code,
       Effect effect,
       long count,

@@ -15,15 +15,15 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The {@code fence reconcile} command, which checks the store against a settlement report. */
+/** The {@code fence settlement apply} command, which checks the store against a settlement report. */
 @Command(
-    name = "reconcile",
+    name = "apply",
     description = {
       "Checks jobs against a provider's settlement report, and resolves ambiguous ones.",
       "Records duplicate, foreign and missing operations as conflicts. It is safe to repeat."
     })
 @SuppressWarnings("NullAway.Init") // picocli sets the fields
-final class ReconcileCommand extends StoreCommand {
+final class SettlementApplyCommand extends StoreCommand {
 
   @Parameters(
       paramLabel = "FILE",
@@ -55,12 +55,12 @@ final class ReconcileCommand extends StoreCommand {
         throw usageError(
             "A preview reads the report twice. Pass a regular file, --yes or --dry-run.");
       }
-      err().println(summary(reconcile(operator().dryRun()), true));
+      err().println(summary(apply(operator().dryRun()), true));
       if (!confirmation.confirm(this, "Record the report?")) {
         return ExitCode.USAGE;
       }
     }
-    SettlementResult result = reconcile(confirmation.isDryRun ? operator().dryRun() : operator());
+    SettlementResult result = apply(confirmation.isDryRun ? operator().dryRun() : operator());
     print(result);
     if (confirmation.isDryRun) {
       err().println("Dry run; nothing was changed.");
@@ -68,7 +68,7 @@ final class ReconcileCommand extends StoreCommand {
     return result.agrees() ? ExitCode.OK : ExitCode.PROBLEMS_FOUND;
   }
 
-  private SettlementResult reconcile(WorkOperator operator) {
+  private SettlementResult apply(WorkOperator operator) {
     Settlement allScopes = Settlement.of(contracts, period.from, period.to);
     Settlement settlement = scope == null ? allScopes : allScopes.inScope(scope);
     return SettlementFile.read(

@@ -8,28 +8,28 @@ import java.util.Optional;
  *
  * <p>Immutable, and compared by value.
  */
-public sealed interface Explanation permits DefaultExplanation {
+public sealed interface StatusDescription permits DefaultStatusDescription {
 
   /**
-   * Explains the status of a job. If the job waits for both its due time and flow control, the
+   * Describes the status of a job. If the job waits for both its due time and flow control, the
    * longer wait is reported.
    *
    * @param work the job
    * @param flow the result of {@link FlowAdmin#waiting} for the job
-   * @return the explanation
+   * @return the description
    */
-  static Explanation of(WorkView work, Optional<FlowWait> flow) {
-    return DefaultExplanation.of(work, flow);
+  static StatusDescription of(WorkView work, Optional<FlowWait> flow) {
+    return DefaultStatusDescription.of(work, flow);
   }
 
   /**
-   * Explains a flow control wait.
+   * Describes a flow control wait.
    *
    * @param wait the wait of a job or provider
-   * @return the explanation
+   * @return the description
    */
-  static Explanation of(FlowWait wait) {
-    return DefaultExplanation.of(wait);
+  static StatusDescription of(FlowWait wait) {
+    return DefaultStatusDescription.of(wait);
   }
 
   /** {@return an English phrase for display; the wording may change in any release} */

@@ -36,8 +36,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests {@code fence reconcile} and {@code fence audit export}. */
-class ReconcileCommandTest {
+/** Tests {@code fence settlement apply} and {@code fence audit export}. */
+class SettlementApplyCommandTest {
 
   private static final WorkContract<String, String> CHARGE =
       WorkContract.of("charge-card", String.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
@@ -78,11 +78,11 @@ class ReconcileCommandTest {
             + ambiguous.toString().replace("-", "")
             + ",\r\n\r\napplied,\"ch,2\",,\r\nrejected,ch_3,,\r\n");
 
-    assertThat(shell.fence(reconcile("--dry-run")).out()).contains("Lines: 3. Would resolve: 1.");
-    assertThat(shell.fence(reconcile("")).exit()).isEqualTo(ExitCode.USAGE);
+    assertThat(shell.fence(apply("--dry-run")).out()).contains("Lines: 3. Would resolve: 1.");
+    assertThat(shell.fence(apply("")).exit()).isEqualTo(ExitCode.USAGE);
     assertThat(effect()).isEqualTo(Effect.UNKNOWN);
 
-    Shell.Result result = Shell.run(shell.environment(), prompt -> "y", reconcile(""));
+    Shell.Result result = Shell.run(shell.environment(), prompt -> "y", apply(""));
     assertThat(result.exit()).isEqualTo(ExitCode.PROBLEMS_FOUND);
     assertThat(result.out()).containsPattern("WITHOUT_JOB +ch,2").contains("ch_3");
     assertThat(effect()).isEqualTo(Effect.YES);
@@ -95,7 +95,7 @@ class ReconcileCommandTest {
     assertThat(shell.fence("conflicts", "list").out()).isEmpty();
 
     write("reference\nch_1\n");
-    assertThat(shell.fence(reconcile("--yes")).exit()).isZero();
+    assertThat(shell.fence(apply("--yes")).exit()).isZero();
   }
 
   @Test
@@ -104,7 +104,7 @@ class ReconcileCommandTest {
         "reference,provider_key,status,code\nch_1,%1$s,applied,\nch_1,%1$s,reversed,R01\n"
             .formatted(ambiguous));
 
-    assertThat(shell.fence(reconcile("--yes")).exit()).isZero();
+    assertThat(shell.fence(apply("--yes")).exit()).isZero();
     assertThat(effect()).isEqualTo(Effect.NO);
     assertThat(queue.find(CHARGE, "café").orElseThrow().code()).contains("R01");
   }
@@ -115,7 +115,7 @@ class ReconcileCommandTest {
         "reference,provider_key,status\nch_1,"
             + ambiguous
             + ",applied\nch_1,,rejected\nch_2,,applied\nch_3,,applied\n");
-    shell.fence(reconcile("--yes"));
+    shell.fence(apply("--yes"));
     List<String> command =
         new ArrayList<>(List.of("conflicts", "acknowledge", "--reason", "manual", "typo"));
     Pattern.compile("foreign:\\S+|\\S{36}/\\d+")
@@ -135,7 +135,7 @@ class ReconcileCommandTest {
   @Test
   void correction_withdrawsAnEffectThatAReportHasConfirmed() throws IOException {
     write("reference,provider_key\nch_1," + ambiguous + "\n");
-    assertThat(shell.fence(reconcile("--yes")).exit()).isZero();
+    assertThat(shell.fence(apply("--yes")).exit()).isZero();
 
     assertThat(
             shell.fence("work", "correct", "--all", "--not-applied", "-y", "--reason", "r").exit())
@@ -277,7 +277,7 @@ class ReconcileCommandTest {
                 "-cp",
                 System.getProperty("java.class.path"),
                 Fence.class.getName()));
-    command.addAll(List.of(reconcile("--yes --json")));
+    command.addAll(List.of(apply("--yes --json")));
     ProcessBuilder builder =
         new ProcessBuilder(command)
             .redirectOutput(folder.resolve("out").toFile())
@@ -300,7 +300,7 @@ class ReconcileCommandTest {
   }
 
   private void assertRejected(String message) {
-    Shell.Result result = shell.fence(reconcile("--yes"));
+    Shell.Result result = shell.fence(apply("--yes"));
     assertThat(result.exit()).as(result.out()).isEqualTo(ExitCode.FAILED);
     assertThat(result.err()).containsPattern(message);
     assertThat(effect()).isEqualTo(Effect.UNKNOWN);
@@ -314,10 +314,10 @@ class ReconcileCommandTest {
     Files.writeString(folder.resolve("report.csv"), csv);
   }
 
-  private String[] reconcile(String options) {
+  private String[] apply(String options) {
     String others = "--contract charge-card --reason daily " + PERIOD + " " + options;
     return Stream.concat(
-            Stream.of("reconcile", folder.resolve("report.csv").toString()),
+            Stream.of("settlement", "apply", folder.resolve("report.csv").toString()),
             Stream.of(others.split(" ")))
         .toArray(String[]::new);
   }

@@ -6,7 +6,7 @@ import dev.handofffence.WorkState;
  * The state of a job as the console and the CLI present it. It is derived from the stored {@link
  * WorkState} and the database clock.
  */
-public enum WorkStatus {
+public enum DisplayStatus {
   /** Waiting for a start time that was set by a delay, {@code runAt}, reschedule or snooze. */
   SCHEDULED(WorkState.READY),
   /** Waiting for an earlier job with the same ordering key to finish. */
@@ -35,7 +35,7 @@ public enum WorkStatus {
 
   private final WorkState state;
 
-  WorkStatus(WorkState state) {
+  DisplayStatus(WorkState state) {
     this.state = state;
   }
 

@@ -7,24 +7,24 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The implementation of {@link Explanation}. */
-final class DefaultExplanation implements Explanation {
+/** The implementation of {@link StatusDescription}. */
+final class DefaultStatusDescription implements StatusDescription {
 
   private final String text;
   private final Optional<Instant> until;
 
-  private DefaultExplanation(String text, Optional<Instant> until) {
+  private DefaultStatusDescription(String text, Optional<Instant> until) {
     this.text = text;
     this.until = until;
   }
 
-  static Explanation of(WorkView work, Optional<FlowWait> flow) {
-    return flow.filter(wait -> work.status() != WorkStatus.BLOCKED && outlastsDueTime(wait, work))
-        .map(Explanation::of)
+  static StatusDescription of(WorkView work, Optional<FlowWait> flow) {
+    return flow.filter(wait -> work.status() != DisplayStatus.BLOCKED && outlastsDueTime(wait, work))
+        .map(StatusDescription::of)
         .orElseGet(() -> ofStatus(work));
   }
 
-  static Explanation of(FlowWait wait) {
+  static StatusDescription of(FlowWait wait) {
     String text =
         switch (wait.reason()) {
           case PAUSED -> "Paused until an operator resumes it";
@@ -33,7 +33,7 @@ final class DefaultExplanation implements Explanation {
           case RATE_LIMIT -> "Waiting for the rate limit";
           case CONCURRENCY_LIMIT -> "At the concurrency limit until a running job finishes";
         };
-    return new DefaultExplanation(text, wait.until());
+    return new DefaultStatusDescription(text, wait.until());
   }
 
   @Override
@@ -48,7 +48,7 @@ final class DefaultExplanation implements Explanation {
 
   @Override
   public boolean equals(@Nullable Object other) {
-    return other instanceof DefaultExplanation that
+    return other instanceof DefaultStatusDescription that
         && text.equals(that.text)
         && until.equals(that.until);
   }
@@ -60,7 +60,7 @@ final class DefaultExplanation implements Explanation {
 
   @Override
   public String toString() {
-    return "Explanation[text=%s, until=%s]".formatted(text, until);
+    return "StatusDescription[text=%s, until=%s]".formatted(text, until);
   }
 
   /**
@@ -74,9 +74,9 @@ final class DefaultExplanation implements Explanation {
     return wait.until().orElse(Instant.MAX).isAfter(work.dueAt().orElse(Instant.MAX));
   }
 
-  private static Explanation ofStatus(WorkView work) {
+  private static StatusDescription ofStatus(WorkView work) {
     return switch (work.status()) {
-      case SCHEDULED -> new DefaultExplanation("Waiting for its start time", work.dueAt());
+      case SCHEDULED -> new DefaultStatusDescription("Waiting for its start time", work.dueAt());
       case BLOCKED ->
           untimed(
               work.blockedBy()
@@ -85,9 +85,9 @@ final class DefaultExplanation implements Explanation {
       case QUEUED, RETRYING ->
           work.isDue()
               ? untimed("Waiting for a free worker that runs this type of job")
-              : new DefaultExplanation("Backing off", work.dueAt());
+              : new DefaultStatusDescription("Backing off", work.dueAt());
       case RUNNING -> untimed("Claimed by a worker");
-      case PENDING -> new DefaultExplanation("Waiting for the provider's outcome", work.dueAt());
+      case PENDING -> new DefaultStatusDescription("Waiting for the provider's outcome", work.dueAt());
       case CHECKING -> untimed("Checking with the provider");
       case NEEDS_ATTENTION ->
           untimed(
@@ -120,7 +120,7 @@ final class DefaultExplanation implements Explanation {
             .orElse("");
   }
 
-  private static Explanation untimed(String text) {
-    return new DefaultExplanation(text, Optional.empty());
+  private static StatusDescription untimed(String text) {
+    return new DefaultStatusDescription(text, Optional.empty());
   }
 }
