@@ -17,7 +17,7 @@ import org.jooq.DSLContext;
 import org.jspecify.annotations.Nullable;
 
 /** The implementation of {@link WorkDefinition}. */
-final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R> {
+final class DefaultWorkDefinition<P, R> implements WorkDefinition<P, R>, DefinitionParts<P, R> {
 
   private final WorkContract<P, R> contract;
   private final Body<P, R> body;

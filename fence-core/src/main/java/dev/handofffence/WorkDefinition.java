@@ -153,44 +153,6 @@ public sealed interface WorkDefinition<P, R> permits DefaultWorkDefinition {
   WorkContract<P, R> contract();
 
   /**
-   * {@return whether the definition was declared with {@link AuthorizationStep#alwaysAuthorized}}
-   */
-  boolean isAlwaysAuthorized();
-
-  /** {@return the adapter that makes the provider call, if any} */
-  Optional<ProviderAdapter<P, R>> adapter();
-
-  /**
-   * Checks that the definition is complete, and builds the code that a worker runs for each
-   * attempt. That code includes no reconciler, callback or account, so use {@link #wrap} to
-   * decorate a definition.
-   *
-   * @return the executor inside its decorators
-   * @throws FenceException DUR100 if a required reconciler is missing, or if an executor implements
-   *     a reconciler or completion callback and the definition declares none
-   */
-  WorkExecutor<P, R> executor();
-
-  /**
-   * {@return the {@linkplain #account account} that the jobs of a scope use, if any}
-   *
-   * @param scope the scope of the job
-   */
-  Optional<String> accountOf(String scope);
-
-  /** {@return the reconciler, if any} */
-  Optional<WorkReconciler<P, R>> reconciler();
-
-  /** {@return the delay that was declared with the reconciler; unbounded if none was declared} */
-  LookupDelay lookupDelay();
-
-  /** {@return the callback that was passed to {@link #onCompletion}, if any} */
-  Optional<WorkCompletionHandler<P, R>> completionHandler();
-
-  /** {@return the callback that was passed to {@link #onCompletionBatch}, if any} */
-  Optional<WorkBatchCompletionHandler<P, R>> batchCompletionHandler();
-
-  /**
    * A definition that still needs its authorization.
    *
    * @param <P> the payload type

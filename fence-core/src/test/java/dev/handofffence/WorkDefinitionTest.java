@@ -147,8 +147,8 @@ class WorkDefinitionTest {
     assertThat(run(definition).result()).contains("found");
     assertThat(calls).containsExactly("outer", "inner");
     assertThat(completions).containsExactly(Effect.YES);
-    assertThat(definition.accountOf("default")).contains("acct_1");
-    assertThat(definition.lookupDelay().bound()).contains(Duration.ofHours(2));
+    assertThat(DefinitionParts.of(definition).accountOf("default")).contains("acct_1");
+    assertThat(DefinitionParts.of(definition).lookupDelay().bound()).contains(Duration.ofHours(2));
   }
 
   @Test
@@ -213,8 +213,8 @@ class WorkDefinitionTest {
     var definition =
         define(PROVIDER_KEYED).alwaysAuthorized().send(work -> WorkExit.succeeded(charge(work)));
 
-    assertThat(definition.reconciler()).isEmpty();
-    assertThat(definition.completionHandler()).isEmpty();
+    assertThat(DefinitionParts.of(definition).reconciler()).isEmpty();
+    assertThat(DefinitionParts.of(definition).completionHandler()).isEmpty();
   }
 
   @Test

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.worker;
 
+import dev.handofffence.DefinitionParts;
 import dev.handofffence.WorkBatchCompletionHandler;
 import dev.handofffence.WorkCompletionHandler;
 import dev.handofffence.WorkContract;
@@ -23,12 +24,13 @@ record Registration<P, R>(
     boolean acceptsBatches) {
 
   static <P, R> Registration<P, R> of(WorkDefinition<P, R> definition) {
-    WorkCompletionHandler<P, R> single = definition.completionHandler().orElse(null);
-    WorkBatchCompletionHandler<P, R> batch = definition.batchCompletionHandler().orElse(null);
+    DefinitionParts<P, R> parts = DefinitionParts.of(definition);
+    WorkCompletionHandler<P, R> single = parts.completionHandler().orElse(null);
+    WorkBatchCompletionHandler<P, R> batch = parts.batchCompletionHandler().orElse(null);
     return new Registration<>(
         definition,
-        definition.executor(),
-        definition.reconciler().orElse(null),
+        parts.executor(),
+        parts.reconciler().orElse(null),
         single == null ? batch : (tx, jobs) -> single.onCompletion(tx, jobs.get(0)),
         batch != null);
   }
@@ -37,9 +39,13 @@ record Registration<P, R>(
     return definition.contract();
   }
 
+  DefinitionParts<P, R> parts() {
+    return DefinitionParts.of(definition);
+  }
+
   /** Returns where the jobs of a scope send their requests. Throws what the definition throws. */
   String destination(String scope) {
-    return definition
+    return parts()
         .accountOf(scope)
         .map(account -> contract().destination() + "/" + Identifiers.check("account", account))
         .orElseGet(contract()::destination);

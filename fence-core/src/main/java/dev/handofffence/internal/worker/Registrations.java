@@ -136,7 +136,7 @@ final class Registrations {
   /** Returns the lookup delay of each contract that has a reconciler. */
   Map<String, LookupDelay> lookupDelays() {
     Map<String, LookupDelay> delays = new HashMap<>();
-    withReconciler().forEach(key -> delays.put(key.name, get(key.name).definition().lookupDelay()));
+    withReconciler().forEach(key -> delays.put(key.name, get(key.name).parts().lookupDelay()));
     return delays;
   }
 

@@ -1,5 +1,6 @@
 package dev.handofffence.spring;
 
+import dev.handofffence.DefinitionParts;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
@@ -50,7 +51,7 @@ final class ExecutorValidator {
         (name, executor) -> {
           if (!used.contains(name)
               && definitions.values().stream()
-                  .noneMatch(each -> executor.equals(each.executor()))) {
+                  .noneMatch(each -> executor.equals(DefinitionParts.of(each).executor()))) {
             throw new SetupException(
                 "No WorkDefinition uses the executor '" + name + "', so it would never run.",
                 "Add a @Bean method that takes the executor as a parameter and returns"

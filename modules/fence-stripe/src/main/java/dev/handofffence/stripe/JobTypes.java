@@ -2,6 +2,7 @@ package dev.handofffence.stripe;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.handofffence.DefinitionParts;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import java.util.ArrayList;
@@ -29,7 +30,7 @@ record JobTypes(DefaultStripeAccount account, List<JobType> all) {
   /** A wrapper of an adapter passes on its reconciler, which is the adapter itself. */
   @SuppressWarnings("unchecked") // the result of a Stripe adapter is a string
   private static Optional<JobType> typeOf(WorkDefinition<?, ?> definition) {
-    return definition.adapter().flatMap(each -> each.reconciler()).orElse(null)
+    return DefinitionParts.of(definition).adapter().flatMap(each -> each.reconciler()).orElse(null)
             instanceof StripeAdapter<?> adapter
         ? Optional.of(new JobType((WorkContract<?, String>) definition.contract(), adapter))
         : Optional.empty();

@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.stripe.param.PaymentIntentCaptureParams;
 import com.stripe.param.PaymentIntentCreateParams.CaptureMethod;
+import dev.handofffence.DefinitionParts;
 import dev.handofffence.Effect;
 import dev.handofffence.Handoff;
 import dev.handofffence.LookupDelay;
@@ -327,9 +328,9 @@ class PaymentLifeTest extends StripeFixture {
       pay("pm_usBankAccount_success");
 
       assertThat(List.of(stripe.requests(), second.requests())).containsOnly(1);
-      assertThat(definition.accountOf("default")).contains("acct_fake:test");
-      assertThat(definition.accountOf("b")).contains("acct_fake");
-      assertThatThrownBy(() -> definition.accountOf("c")).hasMessageContaining("no Stripe account");
+      assertThat(DefinitionParts.of(definition).accountOf("default")).contains("acct_fake:test");
+      assertThat(DefinitionParts.of(definition).accountOf("b")).contains("acct_fake");
+      assertThatThrownBy(() -> DefinitionParts.of(definition).accountOf("c")).hasMessageContaining("no Stripe account");
       assertThat(deliver(stripe.sign(second.update("pi_1", "succeeded").body(), Instant.now())))
           .isEqualTo("IGNORED");
       assertThat(deliver(stripe.update("pi_1", "succeeded"))).isEqualTo("COMPLETED");
@@ -338,7 +339,7 @@ class PaymentLifeTest extends StripeFixture {
 
   @Test
   void wrappedAdapter_keepsItsContractAndEvents() {
-    var definition = define(CHARGE, new Wrapper(definitions.get(0).adapter().orElseThrow()));
+    var definition = define(CHARGE, new Wrapper(DefinitionParts.of(definitions.get(0)).adapter().orElseThrow()));
     worker.register(definition);
     webhook = StripeWebhook.of(queue, account, stripe.webhookSecret(), List.of(definition));
     pay("pm_usBankAccount_success");

@@ -1,5 +1,6 @@
 package dev.handofffence.test;
 
+import dev.handofffence.DefinitionParts;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.Work;
@@ -51,7 +52,7 @@ final class FailureModeVerifier<P, R> implements Faults.OtherWorkers {
     this.lockRules = applicationWorker.lockRules(definition);
     this.run = new ScenarioRun(Faults.NONE, lockRules);
     this.hasReconciler =
-        definition.reconciler().isPresent()
+        DefinitionParts.of(definition).reconciler().isPresent()
             && contract.providerSafety() != ProviderSafety.MANUAL_RESOLUTION;
     this.worker =
         applicationWorker

@@ -1,5 +1,6 @@
 package dev.handofffence.test;
 
+import dev.handofffence.DefinitionParts;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.Work;
@@ -234,7 +235,7 @@ final class ManualWorker implements TestWorker {
 
   LockRules lockRules(WorkDefinition<?, ?> definition) {
     boolean isExempt =
-        definition.isAlwaysAuthorized() || exemptContracts.contains(definition.contract().name());
+        DefinitionParts.of(definition).isAlwaysAuthorized() || exemptContracts.contains(definition.contract().name());
     return new LockRules(exemptTables, !isExempt);
   }
 

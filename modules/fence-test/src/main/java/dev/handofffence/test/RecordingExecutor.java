@@ -1,6 +1,7 @@
 package dev.handofffence.test;
 
 import dev.handofffence.CancellationToken;
+import dev.handofffence.DefinitionParts;
 import dev.handofffence.Evidence;
 import dev.handofffence.Provider;
 import dev.handofffence.ProviderSafety;
@@ -20,12 +21,14 @@ import org.jooq.DSLContext;
 final class RecordingExecutor<P, R> implements WorkExecutor<P, R> {
 
   private final WorkDefinition<P, R> definition;
+  private final DefinitionParts<P, R> parts;
   private final WorkExecutor<P, R> delegate;
   private final Supplier<ScenarioRun> currentRun;
 
   private RecordingExecutor(WorkDefinition<P, R> definition, Supplier<ScenarioRun> currentRun) {
     this.definition = definition;
-    this.delegate = definition.executor();
+    this.parts = DefinitionParts.of(definition);
+    this.delegate = parts.executor();
     this.currentRun = currentRun;
   }
 
@@ -36,11 +39,11 @@ final class RecordingExecutor<P, R> implements WorkExecutor<P, R> {
     WorkDefinition<P, R> recorded =
         WorkDefinition.of(recorder.contract())
             .execute(recorder)
-            .account(original::accountOf)
+            .account(recorder.parts::accountOf)
             .onCompletion(recorder::onCompletion);
-    return original.reconciler().isPresent()
+    return recorder.parts.reconciler().isPresent()
             && original.contract().providerSafety() != ProviderSafety.MANUAL_RESOLUTION
-        ? recorded.reconcile(original.lookupDelay(), recorder::reconcile)
+        ? recorded.reconcile(recorder.parts.lookupDelay(), recorder::reconcile)
         : recorded;
   }
 
@@ -82,8 +85,8 @@ final class RecordingExecutor<P, R> implements WorkExecutor<P, R> {
   }
 
   private void onCompletion(DSLContext tx, Work<P, R> work) throws Exception {
-    WorkCompletionHandler<P, R> single = definition.completionHandler().orElse(null);
-    WorkBatchCompletionHandler<P, R> batch = definition.batchCompletionHandler().orElse(null);
+    WorkCompletionHandler<P, R> single = parts.completionHandler().orElse(null);
+    WorkBatchCompletionHandler<P, R> batch = parts.batchCompletionHandler().orElse(null);
     try {
       if (single != null) {
         single.onCompletion(tx, work);
@@ -103,6 +106,6 @@ final class RecordingExecutor<P, R> implements WorkExecutor<P, R> {
         ? Evidence.unknown()
         : currentRun
             .get()
-            .lookUp(() -> definition.reconciler().orElseThrow().reconcile(work, cancellation));
+            .lookUp(() -> parts.reconciler().orElseThrow().reconcile(work, cancellation));
   }
 }

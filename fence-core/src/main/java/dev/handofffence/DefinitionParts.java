@@ -1,0 +1,65 @@
+package dev.handofffence;
+
+import java.util.Objects;
+import java.util.Optional;
+
+/**
+ * The contents of a {@link WorkDefinition}, for the library's own modules. Applications do not need
+ * this type. It is public because the test kit can be on the class path while the core is on the
+ * module path, and can then access only the packages that are exported to everyone.
+ *
+ * @param <P> the payload type
+ * @param <R> the result type
+ */
+@Provisional
+public sealed interface DefinitionParts<P, R> permits DefaultWorkDefinition {
+
+  /**
+   * {@return the parts of a definition}
+   *
+   * @param <P> the payload type
+   * @param <R> the result type
+   * @param definition the definition to read
+   */
+  static <P, R> DefinitionParts<P, R> of(WorkDefinition<P, R> definition) {
+    return (DefaultWorkDefinition<P, R>) Objects.requireNonNull(definition, "definition");
+  }
+
+  /**
+   * {@return whether the definition was declared with {@link WorkDefinition.AuthorizationStep#alwaysAuthorized}}
+   */
+  boolean isAlwaysAuthorized();
+
+  /** {@return the adapter that makes the provider call, if any} */
+  Optional<ProviderAdapter<P, R>> adapter();
+
+  /**
+   * Checks that the definition is complete, and builds the code that a worker runs for each
+   * attempt. That code includes no reconciler, callback or account, so use {@link WorkDefinition#wrap} to
+   * decorate a definition.
+   *
+   * @return the executor inside its decorators
+   * @throws FenceException DUR100 if a required reconciler is missing, or if an executor implements
+   *     a reconciler or completion callback and the definition declares none
+   */
+  WorkExecutor<P, R> executor();
+
+  /**
+   * {@return the {@linkplain WorkDefinition#account account} that the jobs of a scope use, if any}
+   *
+   * @param scope the scope of the job
+   */
+  Optional<String> accountOf(String scope);
+
+  /** {@return the reconciler, if any} */
+  Optional<WorkReconciler<P, R>> reconciler();
+
+  /** {@return the delay that was declared with the reconciler; unbounded if none was declared} */
+  LookupDelay lookupDelay();
+
+  /** {@return the callback that was passed to {@link WorkDefinition#onCompletion}, if any} */
+  Optional<WorkCompletionHandler<P, R>> completionHandler();
+
+  /** {@return the callback that was passed to {@link WorkDefinition#onCompletionBatch}, if any} */
+  Optional<WorkBatchCompletionHandler<P, R>> batchCompletionHandler();
+}
