@@ -12,6 +12,7 @@ module dev.handofffence {
   requires static tools.jackson.databind;
   requires static com.google.crypto.tink; // only for TinkEncryption
   requires static jakarta.xml.bind; // annotations on jOOQ's classes, needed by javadoc
+  requires static transitive com.google.errorprone.annotations;
   requires static transitive org.jspecify; // @Nullable appears in public signatures
 
   exports dev.handofffence;

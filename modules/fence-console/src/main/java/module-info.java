@@ -7,6 +7,7 @@ module dev.handofffence.console {
   requires transitive java.sql;
   requires org.slf4j;
   requires static jdk.httpserver; // only for ConsoleServer
+  requires static transitive com.google.errorprone.annotations;
   requires static transitive org.jspecify;
 
   exports dev.handofffence.console;

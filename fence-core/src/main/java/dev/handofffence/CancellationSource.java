@@ -1,5 +1,6 @@
 package dev.handofffence;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.Objects;
@@ -48,6 +49,7 @@ public final class CancellationSource implements AutoCloseable {
    * @return this source
    * @throws IllegalArgumentException if the timeout is negative
    */
+  @CanIgnoreReturnValue
   public CancellationSource cancelAfter(Duration timeout) {
     if (timeout.isNegative()) {
       throw new IllegalArgumentException("timeout must not be negative, but was " + timeout);

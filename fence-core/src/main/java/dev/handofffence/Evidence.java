@@ -1,5 +1,6 @@
 package dev.handofffence;
 
+import com.google.errorprone.annotations.CheckReturnValue;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -147,6 +148,7 @@ public sealed interface Evidence<R> permits DefaultEvidence {
    * @throws FenceException DUR100 if the reference is invalid, or unless this evidence is {@link
    *     #applied}, {@link #rejected} or {@link #reversed}
    */
+  @CheckReturnValue
   Evidence<R> reference(String operation);
 
   /** {@return the provider's ID of the operation, if it was named} */

@@ -1,5 +1,6 @@
 package dev.handofffence;
 
+import com.google.errorprone.annotations.CheckReturnValue;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Function;
@@ -46,6 +47,7 @@ public interface Handoff<T, R> {
    * @return a handoff with this setting
    * @throws FenceException DUR100 if this handoff already has a transaction
    */
+  @CheckReturnValue
   Handoff<T, R> in(Transaction transaction);
 
   /**
@@ -55,6 +57,7 @@ public interface Handoff<T, R> {
    * @param exit the exit for a denied handoff
    * @return a handoff with this setting
    */
+  @CheckReturnValue
   Handoff<T, R> ifDenied(WorkExit.NoEffect<R> exit);
 
   /**
@@ -79,6 +82,7 @@ public interface Handoff<T, R> {
    * @throws FenceException DUR100 if the type is too general to establish the outcome: {@code
    *     Throwable}, {@code Exception}, {@code RuntimeException} or {@code IOException}
    */
+  @CheckReturnValue
   <X extends Exception> Handoff<T, R> ifThrown(
       Class<X> type, Function<? super X, ? extends WorkExit<R>> exit);
 
@@ -90,6 +94,7 @@ public interface Handoff<T, R> {
    * @param reference returns 1 to 255 characters; not called for a null result
    * @return a handoff with this setting
    */
+  @CheckReturnValue
   Handoff<T, R> reference(Function<? super R, String> reference);
 
   /**

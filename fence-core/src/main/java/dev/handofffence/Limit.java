@@ -1,5 +1,6 @@
 package dev.handofffence;
 
+import com.google.errorprone.annotations.CheckReturnValue;
 import java.time.Duration;
 
 /**
@@ -50,6 +51,7 @@ public sealed interface Limit permits DefaultLimit {
    * @return a copy with both limits
    * @throws FenceException DUR100 if a value is out of range or this limit already has a rate
    */
+  @CheckReturnValue
   Limit andRate(int maxAttempts, Duration period);
 
   /** {@return the maximum number of leased jobs, or 0 if it is unlimited} */

@@ -1,5 +1,6 @@
 package dev.handofffence;
 
+import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.internal.store.Identifiers;
 import java.time.Duration;
 
@@ -49,6 +50,7 @@ public sealed interface Provider permits DefaultProvider {
    * @return a copy with this setting
    * @throws FenceException DUR100 if another limit was given; see {@link Limit#andRate}
    */
+  @CheckReturnValue
   Provider limit(Limit limit);
 
   /** {@return the limit for all scopes together} */
@@ -61,6 +63,7 @@ public sealed interface Provider permits DefaultProvider {
    * @return a copy with this setting
    * @throws FenceException DUR100 if another limit per scope was given
    */
+  @CheckReturnValue
   Provider limitPerScope(Limit limitPerScope);
 
   /** {@return the limit for each scope} */
@@ -78,6 +81,7 @@ public sealed interface Provider permits DefaultProvider {
    * @return a copy with this setting
    * @throws FenceException DUR100 if a value is out of range
    */
+  @CheckReturnValue
   Provider circuitBreaker(int failureThreshold, Duration cooldown);
 
   /**
@@ -87,6 +91,7 @@ public sealed interface Provider permits DefaultProvider {
    *
    * @return a copy with this setting
    */
+  @CheckReturnValue
   Provider accountPerScope();
 
   /** {@return the provider name} */

@@ -1,5 +1,6 @@
 package dev.handofffence;
 
+import com.google.errorprone.annotations.CheckReturnValue;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -61,6 +62,7 @@ public sealed interface RetryPolicy permits DefaultRetryPolicy {
    * @return a copy with this setting
    * @throws FenceException DUR100 if a value is out of range
    */
+  @CheckReturnValue
   RetryPolicy backoff(Duration initialDelay, Duration maxDelay);
 
   /**
@@ -72,6 +74,7 @@ public sealed interface RetryPolicy permits DefaultRetryPolicy {
    * @return a copy with this setting
    * @throws FenceException DUR100 if the value is out of range
    */
+  @CheckReturnValue
   RetryPolicy jitter(double jitter);
 
   /**
@@ -85,6 +88,7 @@ public sealed interface RetryPolicy permits DefaultRetryPolicy {
    * @return a copy with this setting
    * @throws FenceException DUR100 if the value is out of range
    */
+  @CheckReturnValue
   RetryPolicy maxAge(Duration maxAge);
 
   /** {@return the maximum number of attempts, including the first} */

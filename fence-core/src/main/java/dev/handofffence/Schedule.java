@@ -1,5 +1,6 @@
 package dev.handofffence;
 
+import com.google.errorprone.annotations.CheckReturnValue;
 import java.time.DayOfWeek;
 import java.time.Duration;
 import java.time.Instant;
@@ -156,6 +157,7 @@ public sealed interface Schedule permits DefaultSchedule {
    * @return a copy with this setting
    * @throws FenceException DUR100 if the name is invalid; also if another former name was given
    */
+  @CheckReturnValue
   Schedule renamedFrom(String name);
 
   /**
@@ -177,6 +179,7 @@ public sealed interface Schedule permits DefaultSchedule {
    * @return a copy with this setting
    * @throws FenceException DUR100 if the value is out of range
    */
+  @CheckReturnValue
   Schedule startingAt(Instant start);
 
   /**
@@ -188,6 +191,7 @@ public sealed interface Schedule permits DefaultSchedule {
    * @throws FenceException DUR100 for {@link CatchUp#ALL} with {@link Overlap#SKIP}, or if a
    *     calendar schedule would skip runs
    */
+  @CheckReturnValue
   Schedule catchUp(CatchUp policy);
 
   /**
@@ -197,6 +201,7 @@ public sealed interface Schedule permits DefaultSchedule {
    * @return a copy with this setting
    * @throws FenceException DUR100 for {@link Overlap#SKIP} with {@link CatchUp#ALL}
    */
+  @CheckReturnValue
   Schedule overlap(Overlap policy);
 
   /**

@@ -1,5 +1,6 @@
 package dev.handofffence;
 
+import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.internal.codec.PayloadCodecs;
 import java.time.Duration;
 import java.util.Optional;
@@ -84,6 +85,7 @@ public sealed interface WorkContract<P, R> permits DefaultWorkContract {
    * @param policy the retry policy
    * @return a copy with this setting
    */
+  @CheckReturnValue
   WorkContract<P, R> retryPolicy(RetryPolicy policy);
 
   /**
@@ -94,6 +96,7 @@ public sealed interface WorkContract<P, R> permits DefaultWorkContract {
    * @return a copy with this setting
    * @throws FenceException DUR100 if the value is out of range
    */
+  @CheckReturnValue
   WorkContract<P, R> timeout(Duration timeout);
 
   /**
@@ -110,6 +113,7 @@ public sealed interface WorkContract<P, R> permits DefaultWorkContract {
    * @throws FenceException DUR100 if the value is out of range or the contract is not {@link
    *     ProviderSafety#PROVIDER_KEYED}
    */
+  @CheckReturnValue
   WorkContract<P, R> idempotencyWindow(Duration window);
 
   /**
@@ -120,6 +124,7 @@ public sealed interface WorkContract<P, R> permits DefaultWorkContract {
    * @return a copy with this setting
    * @throws FenceException DUR100 if the value is out of range
    */
+  @CheckReturnValue
   WorkContract<P, R> leaseDuration(Duration leaseDuration);
 
   /**
@@ -133,6 +138,7 @@ public sealed interface WorkContract<P, R> permits DefaultWorkContract {
    * @return a copy with this setting
    * @throws FenceException DUR100 if the value is out of range
    */
+  @CheckReturnValue
   WorkContract<P, R> sendTimeLimit(Duration limit);
 
   /**
@@ -144,6 +150,7 @@ public sealed interface WorkContract<P, R> permits DefaultWorkContract {
    * @param provider the provider whose limits and circuit breaker apply
    * @return a copy with this setting
    */
+  @CheckReturnValue
   WorkContract<P, R> provider(Provider provider);
 
   /** {@return the declared provider, if any} */
@@ -163,6 +170,7 @@ public sealed interface WorkContract<P, R> permits DefaultWorkContract {
    * @return a copy with this setting
    * @throws FenceException DUR100 if the name is invalid
    */
+  @CheckReturnValue
   WorkContract<P, R> destination(String name);
 
   /** {@return the name of the system to which this contract's requests go} */
@@ -177,6 +185,7 @@ public sealed interface WorkContract<P, R> permits DefaultWorkContract {
    * @return a copy with this setting
    * @throws FenceException DUR100 if the version is not positive or already has an upgrade
    */
+  @CheckReturnValue
   WorkContract<P, R> version(int version);
 
   /**
@@ -192,6 +201,7 @@ public sealed interface WorkContract<P, R> permits DefaultWorkContract {
    * @throws FenceException DUR100 if {@code from} is not positive, is the current version or
    *     already has an upgrade
    */
+  @CheckReturnValue
   <O> WorkContract<P, R> upgrade(int from, Class<O> old, Function<O, P> upgrade);
 
   /**
@@ -206,6 +216,7 @@ public sealed interface WorkContract<P, R> permits DefaultWorkContract {
    * @throws FenceException DUR100 if {@code from} is not positive, is the current version or
    *     already has an upgrade
    */
+  @CheckReturnValue
   <O> WorkContract<P, R> upgrade(int from, PayloadCodec<O> old, Function<O, P> upgrade);
 
   /** {@return the contract name} */

@@ -1,5 +1,6 @@
 package dev.handofffence;
 
+import com.google.errorprone.annotations.CheckReturnValue;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -55,6 +56,7 @@ public sealed interface WorkDefinition<P, R> permits DefaultWorkDefinition {
    * @return a copy with this setting
    * @throws FenceException DUR100 if the definition has a custom executor
    */
+  @CheckReturnValue
   WorkDefinition<P, R> ifDenied(WorkExit.NoEffect<R> exit);
 
   /**
@@ -74,6 +76,7 @@ public sealed interface WorkDefinition<P, R> permits DefaultWorkDefinition {
    *     the function maps the example to an exit without effect, or if the definition has a custom
    *     executor
    */
+  @CheckReturnValue
   <X extends Exception> WorkDefinition<P, R> ifThrown(
       Class<X> type, Function<? super X, ? extends WorkExit<R>> exit);
 
@@ -85,6 +88,7 @@ public sealed interface WorkDefinition<P, R> permits DefaultWorkDefinition {
    * @return a copy with this setting
    * @throws FenceException DUR100 if the definition has a custom executor
    */
+  @CheckReturnValue
   WorkDefinition<P, R> reference(Function<? super R, String> reference);
 
   /**
@@ -97,6 +101,7 @@ public sealed interface WorkDefinition<P, R> permits DefaultWorkDefinition {
    * @throws FenceException DUR100 if this method was already called, if the contract is {@link
    *     ProviderSafety#MANUAL_RESOLUTION}, or if the delay is shorter than the adapter's bound
    */
+  @CheckReturnValue
   WorkDefinition<P, R> reconcile(LookupDelay delay, WorkReconciler<P, R> reconciler);
 
   /**
@@ -106,6 +111,7 @@ public sealed interface WorkDefinition<P, R> permits DefaultWorkDefinition {
    * @return a copy with this setting
    * @throws FenceException DUR100 if this definition already has a completion callback
    */
+  @CheckReturnValue
   WorkDefinition<P, R> onCompletion(WorkCompletionHandler<P, R> callback);
 
   /**
@@ -116,6 +122,7 @@ public sealed interface WorkDefinition<P, R> permits DefaultWorkDefinition {
    * @return a copy with this setting
    * @throws FenceException DUR100 if this definition already has a completion callback
    */
+  @CheckReturnValue
   WorkDefinition<P, R> onCompletionBatch(WorkBatchCompletionHandler<P, R> callback);
 
   /**
@@ -133,6 +140,7 @@ public sealed interface WorkDefinition<P, R> permits DefaultWorkDefinition {
    * @throws FenceException DUR100 if this method was already called, or if the definition has an
    *     adapter, which names the account itself
    */
+  @CheckReturnValue
   WorkDefinition<P, R> account(Function<String, Optional<String>> account);
 
   /**
@@ -147,6 +155,7 @@ public sealed interface WorkDefinition<P, R> permits DefaultWorkDefinition {
    *     the given one
    * @return a copy with this decorator
    */
+  @CheckReturnValue
   WorkDefinition<P, R> wrap(UnaryOperator<WorkExecutor<P, R>> decorator);
 
   /** {@return the contract whose jobs this definition runs} */

@@ -1,5 +1,6 @@
 package dev.handofffence;
 
+import com.google.errorprone.annotations.CheckReturnValue;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -212,6 +213,7 @@ public sealed interface WorkExit<R> {
    * @param text the explanation; null or blank for none
    * @return a copy of this exit with that explanation
    */
+  @CheckReturnValue
   WorkExit<R> explanation(@Nullable String text);
 
   /** {@return the provider's explanation, which {@code toString()} omits} */
@@ -224,6 +226,7 @@ public sealed interface WorkExit<R> {
    */
   sealed interface NoEffect<R> extends WorkExit<R> {
     @Override
+    @CheckReturnValue
     NoEffect<R> explanation(@Nullable String text);
   }
 

@@ -4,6 +4,7 @@ import static dev.handofffence.internal.validation.Arguments.between;
 import static dev.handofffence.internal.validation.Arguments.invalid;
 import static dev.handofffence.internal.validation.Arguments.once;
 
+import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.validation.Arguments;
 import java.time.Duration;
@@ -93,6 +94,7 @@ public final class WorkRequest<P, R> {
    * @throws FenceException DUR100 if the value is out of range or the retry policy is a {@link
    *     RetryPolicy#schedule}
    */
+  @CheckReturnValue
   public WorkRequest<P, R> delay(Duration delay) {
     Duration value = Objects.requireNonNull(delay, "delay").isNegative() ? Duration.ZERO : delay;
     between("delay", value, Duration.ZERO, MAX_DELAY);
@@ -120,6 +122,7 @@ public final class WorkRequest<P, R> {
    * @throws FenceException DUR100 if the value is out of range, if it is at or after the deadline,
    *     or if the retry policy is a {@link RetryPolicy#schedule}
    */
+  @CheckReturnValue
   public WorkRequest<P, R> runAt(Instant runAt) {
     Optional<Instant> start = Optional.of(Arguments.startTime("runAt", runAt));
     if (!delay().isZero()) {
@@ -138,6 +141,7 @@ public final class WorkRequest<P, R> {
    * @return a copy with this setting
    * @throws FenceException DUR100 if the value is out of range
    */
+  @CheckReturnValue
   public WorkRequest<P, R> deadline(Instant deadline) {
     if (deadline.isBefore(Instant.EPOCH) || !deadline.isBefore(YEAR_10000)) {
       throw invalid("deadline must be in the years 1970 to 9999, but was " + deadline);
@@ -161,6 +165,7 @@ public final class WorkRequest<P, R> {
    * @return a copy with this setting
    * @throws FenceException DUR100 if the value is out of range
    */
+  @CheckReturnValue
   public WorkRequest<P, R> priority(int priority) {
     between("priority", priority, 0, 9);
     return with(
@@ -176,6 +181,7 @@ public final class WorkRequest<P, R> {
    * @throws FenceException DUR100 if the policy is a {@link RetryPolicy#schedule} and this request
    *     has a delay
    */
+  @CheckReturnValue
   public WorkRequest<P, R> retryPolicy(RetryPolicy policy) {
     return with(
         new Options(
@@ -197,6 +203,7 @@ public final class WorkRequest<P, R> {
    * @return a copy with this header
    * @throws FenceException DUR100 if the name or value is invalid, or there are too many headers
    */
+  @CheckReturnValue
   public WorkRequest<P, R> header(String name, String value) {
     Identifiers.check("header name", name);
     Map<String, String> newHeaders = new LinkedHashMap<>(headers());
@@ -232,6 +239,7 @@ public final class WorkRequest<P, R> {
    * @throws FenceException DUR100 if the key is invalid; also if the request already has another
    *     ordering key
    */
+  @CheckReturnValue
   public WorkRequest<P, R> orderingKey(String orderingKey) {
     Optional<String> value = Optional.of(Identifiers.key("orderingKey", orderingKey));
     once("orderingKey", orderingKey(), orderingKey);
@@ -248,6 +256,7 @@ public final class WorkRequest<P, R> {
    * @return a copy with this description
    * @throws FenceException DUR100 if the description is empty, is too long or contains NUL
    */
+  @CheckReturnValue
   public WorkRequest<P, R> description(String description) {
     Arguments.length("description", description, 1, MAX_DESCRIPTION_LENGTH);
     return new WorkRequest<>(
@@ -264,6 +273,7 @@ public final class WorkRequest<P, R> {
    * @throws FenceException DUR100 if the name or value is invalid, the label already has another
    *     value, or there are too many labels
    */
+  @CheckReturnValue
   public WorkRequest<P, R> label(String name, String value) {
     Map<String, String> labels = new LinkedHashMap<>(labels());
     labels.put(Identifiers.check("label name", name), Arguments.labelValue(value));

@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Provisional;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.UUID;
@@ -11,6 +12,7 @@ import java.util.UUID;
  * <p>Immutable, and compared by value. {@code toString()} omits the values that may contain
  * personal data. Methods may be added to this interface in any release.
  */
+@Provisional
 public interface AuditEntry {
   /** {@return when the event occurred, by the database clock} */
   Instant recordedAt();
@@ -61,6 +63,7 @@ public interface AuditEntry {
    * <p>Immutable, and compared by value. {@code toString()} omits the keys. Methods may be added to
    * this interface in any release.
    */
+  @Provisional
   interface Job {
     /** {@return the job ID} */
     UUID workId();

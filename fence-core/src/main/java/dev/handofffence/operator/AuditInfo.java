@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.FenceException;
 import java.util.Optional;
 
@@ -34,6 +35,7 @@ public sealed interface AuditInfo permits DefaultAuditInfo {
    * @return a copy with this actor
    * @throws FenceException DUR100 if the actor is empty or too long
    */
+  @CheckReturnValue
   AuditInfo actor(String actor);
 
   /** {@return the actor, or empty if the name of the database role is recorded as the actor} */
@@ -48,6 +50,7 @@ public sealed interface AuditInfo permits DefaultAuditInfo {
    * @return a copy with this ID
    * @throws FenceException DUR100 if the ID is invalid
    */
+  @CheckReturnValue
   AuditInfo commandId(String commandId);
 
   /** {@return the command ID, or empty if a random ID is used} */

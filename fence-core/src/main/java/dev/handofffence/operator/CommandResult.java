@@ -1,6 +1,8 @@
 package dev.handofffence.operator;
 
+import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.Problem;
+import dev.handofffence.Provisional;
 import java.util.List;
 import java.util.Map;
 
@@ -14,6 +16,7 @@ public sealed interface CommandResult permits DefaultCommandResult {
    * @param refused the number of refused jobs for each reason for refusal; copied
    * @return the result
    */
+  @Provisional
   static CommandResult of(long changed, Map<Problem, Long> refused) {
     return new DefaultCommandResult(changed, refused, Preview.of(List.of(), Map.of(), Map.of()));
   }
@@ -24,11 +27,14 @@ public sealed interface CommandResult permits DefaultCommandResult {
    * @param preview the jobs that would change
    * @return a copy with this preview
    */
+  @Provisional
+  @CheckReturnValue
   CommandResult preview(Preview preview);
 
   /**
    * {@return the jobs that the command would change; empty unless this is the result of a dry run}
    */
+  @Provisional
   Preview preview();
 
   /**
@@ -46,5 +52,7 @@ public sealed interface CommandResult permits DefaultCommandResult {
    * @param other the result to add
    * @return a new result with the sums and without a preview
    */
+  @Provisional
+  @CheckReturnValue
   CommandResult plus(CommandResult other);
 }

@@ -1,6 +1,9 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Provisional;
+
 /** What a command on jobs risks. The console and the CLI show it to the operator. */
+@Provisional
 public enum CommandWarning {
   /** For a retry. */
   RETRY,

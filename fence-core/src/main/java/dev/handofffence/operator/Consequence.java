@@ -1,6 +1,9 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Provisional;
+
 /** What a command means for a job's effect. A {@link Preview} groups jobs by it. */
+@Provisional
 public enum Consequence {
   /** The job may be sent again, and the provider recognizes the request if it already has it. */
   RESENT_SAFELY("may be resent with the same key"),

@@ -1,11 +1,13 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Provisional;
 import dev.handofffence.WorkState;
 
 /**
  * The state of a job as the console and the CLI present it. It is derived from the stored {@link
  * WorkState} and the database clock.
  */
+@Provisional
 public enum DisplayStatus {
   /** Waiting for a start time that was set by a delay, {@code runAt}, reschedule or snooze. */
   SCHEDULED(WorkState.READY),

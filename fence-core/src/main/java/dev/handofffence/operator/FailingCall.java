@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Provisional;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -10,6 +11,7 @@ import java.util.Optional;
  *
  * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
  */
+@Provisional
 public interface FailingCall {
   /** {@return the job} */
   WorkView work();
@@ -33,6 +35,7 @@ public interface FailingCall {
    *
    * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
    */
+  @Provisional
   interface Count {
     /** {@return the contract name} */
     String contract();

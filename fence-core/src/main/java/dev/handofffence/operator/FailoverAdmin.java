@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Provisional;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -8,6 +9,7 @@ import java.util.Optional;
  * Reviews failovers and restores. Created by {@link WorkOperator#failovers}, whose settings and
  * errors apply. Thread-safe. Methods may be added in any release.
  */
+@Provisional
 public interface FailoverAdmin {
 
   /** {@return the detected failovers and restores, newest first (protocol section 4)} */

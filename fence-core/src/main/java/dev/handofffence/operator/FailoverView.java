@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Provisional;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -9,6 +10,7 @@ import java.util.UUID;
  * An immutable record of a detected failover or restore, or of an epoch rotation. Methods may be
  * added to this interface in any release.
  */
+@Provisional
 public interface FailoverView {
   /** {@return the sequence number within the store, starting at 1} */
   int id();
@@ -72,6 +74,7 @@ public interface FailoverView {
    *
    * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
    */
+  @Provisional
   interface WorkerAnswer {
     /** {@return the worker's ID; all zeros for the entry that stands for every {@code runOnce}} */
     UUID workerId();
@@ -87,6 +90,7 @@ public interface FailoverView {
   }
 
   /** What a worker has answered. */
+  @Provisional
   enum Answer {
     /** The worker's last claim and its last counter update have survived. */
     CONFIRMS,
@@ -97,6 +101,7 @@ public interface FailoverView {
   }
 
   /** The kind of failover or restore. */
+  @Provisional
   enum Kind {
     /**
      * The server is on a new WAL timeline: a standby was promoted, a failover manager restarted a

@@ -2,6 +2,7 @@ package dev.handofffence.operator;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Limit;
+import dev.handofffence.Provisional;
 import java.util.List;
 import java.util.Optional;
 
@@ -10,6 +11,7 @@ import java.util.Optional;
  * WorkOperator#flow}, whose settings and errors apply. Thread-safe. Methods may be added in any
  * release.
  */
+@Provisional
 public interface FlowAdmin {
 
   /**

@@ -1,6 +1,8 @@
 package dev.handofffence.operator;
 
+import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.FenceException;
+import dev.handofffence.Provisional;
 import java.util.Optional;
 
 /**
@@ -9,6 +11,7 @@ import java.util.Optional;
  *
  * <p>Immutable, and compared by value.
  */
+@Provisional
 public sealed interface FlowTarget permits DefaultFlowTarget {
 
   /**
@@ -68,6 +71,7 @@ public sealed interface FlowTarget permits DefaultFlowTarget {
    * @throws FenceException DUR100 if the name is invalid; also if the target already has another
    *     scope
    */
+  @CheckReturnValue
   FlowTarget inScope(String name);
 
   /** {@return the provider name, or empty for any} */

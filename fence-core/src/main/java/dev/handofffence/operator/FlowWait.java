@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Provisional;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -8,6 +9,7 @@ import java.util.Optional;
  *
  * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
  */
+@Provisional
 public interface FlowWait {
   /** {@return the cause of the wait} */
   Reason reason();
@@ -16,6 +18,7 @@ public interface FlowWait {
   Optional<Instant> until();
 
   /** The cause of a wait. */
+  @Provisional
   enum Reason {
     /** An operator has paused the provider, contract or scope. */
     PAUSED,

@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Provisional;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -13,6 +14,7 @@ import java.util.UUID;
  * <p>Immutable, and compared by value. {@code toString()} omits the values that may identify a
  * customer. Methods may be added to this interface in any release.
  */
+@Provisional
 public interface ForeignOperation {
   /** {@return the ID of this piece of evidence} */
   UUID id();

@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Provisional;
 import java.time.Instant;
 
 /**
@@ -7,6 +8,7 @@ import java.time.Instant;
  *
  * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
  */
+@Provisional
 public interface LookupView {
   /** {@return when the call ended, by the database clock} */
   Instant endedAt();
@@ -15,6 +17,7 @@ public interface LookupView {
   Result result();
 
   /** What a lookup found. {@link WorkView#effect} says what follows from it. */
+  @Provisional
   enum Result {
     /** The provider has an operation for the job. */
     FOUND("An operation was found"),

@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Provisional;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -9,6 +10,7 @@ import java.util.Optional;
  *
  * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
  */
+@Provisional
 public interface OutcomeView {
   /** {@return when the report arrived, by the database clock} */
   Instant recordedAt();
@@ -29,6 +31,7 @@ public interface OutcomeView {
   Optional<String> code();
 
   /** What a report says. */
+  @Provisional
   enum Kind {
     /** The provider has started an operation, and will report its outcome later. */
     ACCEPTED,
@@ -43,6 +46,7 @@ public interface OutcomeView {
   }
 
   /** Where a report comes from. */
+  @Provisional
   enum Source {
     /** The response to an attempt's request. */
     ATTEMPT,

@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Provisional;
 import java.time.Instant;
 
 /**
@@ -8,6 +9,7 @@ import java.time.Instant;
  * <p>Immutable, and compared by value. {@code toString()} omits the actor and reason, which may
  * contain personal data. Methods may be added to this interface in any release.
  */
+@Provisional
 public interface PauseView {
   /** {@return the paused jobs; pass it to {@link FlowAdmin#resume(FlowTarget, AuditInfo)}} */
   FlowTarget target();

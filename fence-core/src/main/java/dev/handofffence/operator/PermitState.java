@@ -1,6 +1,9 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Provisional;
+
 /** The state of a permit (protocol section 2). */
+@Provisional
 public enum PermitState {
   /** The attempt is running and may cause the effect. */
   ADMITTED,

@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Provisional;
 import java.util.List;
 import java.util.Map;
 
@@ -9,6 +10,7 @@ import java.util.Map;
  *
  * <p>Immutable, and compared by value.
  */
+@Provisional
 public sealed interface Preview permits DefaultPreview {
 
   /**

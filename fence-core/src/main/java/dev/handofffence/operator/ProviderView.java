@@ -1,6 +1,7 @@
 package dev.handofffence.operator;
 
 import dev.handofffence.Limit;
+import dev.handofffence.Provisional;
 import java.util.List;
 import java.util.Optional;
 
@@ -9,6 +10,7 @@ import java.util.Optional;
  *
  * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
  */
+@Provisional
 public interface ProviderView {
   /** {@return the provider name, and the scope if this snapshot describes a single scope} */
   FlowTarget target();

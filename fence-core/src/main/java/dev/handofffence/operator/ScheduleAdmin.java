@@ -1,11 +1,13 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Provisional;
 import java.util.List;
 
 /**
  * Lists, runs, pauses and deletes schedules. Created by {@link WorkOperator#schedules}, whose
  * settings and errors apply. Thread-safe. Methods may be added in any release.
  */
+@Provisional
 public interface ScheduleAdmin {
 
   /**

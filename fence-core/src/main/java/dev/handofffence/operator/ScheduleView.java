@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Provisional;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.UUID;
@@ -10,6 +11,7 @@ import java.util.UUID;
  * <p>Immutable, and compared by value. {@code toString()} omits the scope and name, which may
  * identify a customer. Methods may be added to this interface in any release.
  */
+@Provisional
 public interface ScheduleView {
   /** {@return the scope} */
   String scope();
@@ -67,6 +69,7 @@ public interface ScheduleView {
   Optional<String> warning();
 
   /** Whether a schedule is firing. */
+  @Provisional
   enum Status {
     /** The schedule is waiting for its next run. */
     ACTIVE,
@@ -86,6 +89,7 @@ public interface ScheduleView {
    *
    * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
    */
+  @Provisional
   interface Count {
     /** {@return the contract name} */
     String contract();

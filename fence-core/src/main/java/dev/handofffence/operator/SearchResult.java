@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Provisional;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -10,6 +11,7 @@ import java.util.UUID;
  *
  * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
  */
+@Provisional
 public interface SearchResult {
   /** {@return the matches, most recently enqueued first; may be empty even if older jobs match} */
   List<WorkView> jobs();

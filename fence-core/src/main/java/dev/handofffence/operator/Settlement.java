@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.FenceException;
 import java.time.Instant;
 import java.util.Optional;
@@ -47,6 +48,7 @@ public sealed interface Settlement permits DefaultSettlement {
    * @return a copy with this scope
    * @throws FenceException DUR100 if the settlement already has another scope
    */
+  @CheckReturnValue
   Settlement inScope(String name);
 
   /** {@return the names of the contracts whose operations the report lists; at least one} */

@@ -1,6 +1,7 @@
 package dev.handofffence.operator;
 
 import dev.handofffence.FenceException;
+import dev.handofffence.Provisional;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -42,6 +43,7 @@ public interface SettlementAdmin {
    * leaves this list if its job appears. A webhook without a provider key is listed after a minute,
    * because it may only have overtaken its attempt.
    */
+  @Provisional
   List<ForeignOperation> foreignOperations();
 
   /**
@@ -50,6 +52,7 @@ public interface SettlementAdmin {
    * @param last the last operation of the previous page, which may have been closed since
    * @return up to 1,000 older operations, newest first; empty at the end of the list
    */
+  @Provisional
   List<ForeignOperation> foreignOperationsBefore(ForeignOperation last);
 
   /**
@@ -59,5 +62,6 @@ public interface SettlementAdmin {
    * @param audit the reason and actor
    * @return false if it was already closed
    */
+  @Provisional
   boolean acknowledge(ForeignOperation operation, AuditInfo audit);
 }

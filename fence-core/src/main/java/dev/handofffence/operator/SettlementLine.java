@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.Evidence;
 import dev.handofffence.FenceException;
 import java.util.Optional;
@@ -57,6 +58,7 @@ public sealed interface SettlementLine permits DefaultSettlementLine {
    * @param key the provider key
    * @return a copy with this key
    */
+  @CheckReturnValue
   SettlementLine providerKey(UUID key);
 
   /** {@return the provider's ID of the operation, 1 to 255 printable characters} */

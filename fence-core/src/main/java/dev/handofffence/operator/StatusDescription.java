@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Provisional;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -8,6 +9,7 @@ import java.util.Optional;
  *
  * <p>Immutable, and compared by value.
  */
+@Provisional
 public sealed interface StatusDescription permits DefaultStatusDescription {
 
   /**

@@ -1,8 +1,10 @@
 package dev.handofffence.operator;
 
 import dev.handofffence.Problem;
+import dev.handofffence.Provisional;
 
 /** The reason why a job is suspended (protocol section 5). */
+@Provisional
 public enum SuspendReason {
   /** An earlier attempt may have had an effect, and no further attempt is allowed. */
   AMBIGUOUS_OUTCOME(Problem.AMBIGUOUS_OUTCOME),

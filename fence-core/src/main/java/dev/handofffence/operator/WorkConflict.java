@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Provisional;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -9,6 +10,7 @@ import java.util.Optional;
  * <p>Immutable, and compared by value. {@code toString()} omits the reference and result. Methods
  * may be added to this interface in any release.
  */
+@Provisional
 public interface WorkConflict {
   /** {@return a current snapshot of the job} */
   WorkView work();
@@ -41,6 +43,7 @@ public interface WorkConflict {
   Optional<String> result();
 
   /** The type of contradiction. */
+  @Provisional
   enum Kind {
     /**
      * The provider applied or accepted a request that was recorded as having no effect, or that no

@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Provisional;
 import java.util.Map;
 import java.util.Optional;
 
@@ -7,6 +8,7 @@ import java.util.Optional;
  * The application data of a job. It is separate from {@link WorkView} so that tools can restrict
  * access to it.
  */
+@Provisional
 public interface WorkContent {
 
   /** {@return the payload format: {@code json}, {@code text}, {@code bytes} or a custom format} */

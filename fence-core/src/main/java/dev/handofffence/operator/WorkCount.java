@@ -1,6 +1,7 @@
 package dev.handofffence.operator;
 
 import dev.handofffence.Effect;
+import dev.handofffence.Provisional;
 import dev.handofffence.WorkState;
 import java.time.Duration;
 import java.util.Optional;
@@ -10,6 +11,7 @@ import java.util.Optional;
  *
  * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
  */
+@Provisional
 public interface WorkCount {
   /** {@return the contract name} */
   String contract();

@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Provisional;
 import java.util.List;
 import java.util.Optional;
 
@@ -9,6 +10,7 @@ import java.util.Optional;
  * <p>Immutable, and compared by value. {@code toString()} omits the history, which may contain
  * personal data. Methods may be added to this interface in any release.
  */
+@Provisional
 public interface WorkDetails {
   /** {@return the job as it was when these details were read} */
   WorkView work();

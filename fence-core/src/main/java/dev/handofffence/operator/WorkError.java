@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Provisional;
 import java.time.Instant;
 
 /**
@@ -10,6 +11,7 @@ import java.time.Instant;
  * <p>Immutable, and compared by value. {@code toString()} omits application data. Methods may be
  * added to this interface in any release.
  */
+@Provisional
 public interface WorkError {
   /** {@return when it was stored, by the database clock} */
   Instant recordedAt();

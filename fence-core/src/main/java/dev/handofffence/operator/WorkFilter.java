@@ -1,7 +1,9 @@
 package dev.handofffence.operator;
 
+import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.Effect;
 import dev.handofffence.FenceException;
+import dev.handofffence.Provisional;
 import dev.handofffence.WorkState;
 import java.time.Instant;
 import java.util.List;
@@ -34,6 +36,7 @@ public sealed interface WorkFilter permits DefaultWorkFilter {
    * @param jobs the jobs and their expected revisions, usually from {@link Preview#jobs()}
    * @return the filter
    */
+  @Provisional
   static WorkFilter exactly(List<WorkRevision> jobs) {
     return DefaultWorkFilter.exactly(jobs);
   }
@@ -78,6 +81,7 @@ public sealed interface WorkFilter permits DefaultWorkFilter {
    * @return a copy with this condition
    * @throws FenceException DUR100 unless the key has 1 to 200 printable characters
    */
+  @CheckReturnValue
   WorkFilter key(String key);
 
   /**
@@ -86,6 +90,7 @@ public sealed interface WorkFilter permits DefaultWorkFilter {
    * @param state the state
    * @return a copy with this condition
    */
+  @CheckReturnValue
   WorkFilter state(WorkState state);
 
   /**
@@ -94,6 +99,7 @@ public sealed interface WorkFilter permits DefaultWorkFilter {
    * @param workId the job ID or the provider key
    * @return a copy with this condition
    */
+  @CheckReturnValue
   WorkFilter workId(UUID workId);
 
   /**
@@ -103,6 +109,8 @@ public sealed interface WorkFilter permits DefaultWorkFilter {
    * @param status the status
    * @return a copy with this condition
    */
+  @Provisional
+  @CheckReturnValue
   WorkFilter status(DisplayStatus status);
 
   /**
@@ -110,9 +118,11 @@ public sealed interface WorkFilter permits DefaultWorkFilter {
    *
    * @return a copy with this condition
    */
+  @CheckReturnValue
   WorkFilter needingAttention();
 
   /** {@return whether the filter matches only jobs that need a person} */
+  @Provisional
   boolean needsAttention();
 
   /**
@@ -123,6 +133,7 @@ public sealed interface WorkFilter permits DefaultWorkFilter {
    * @return a copy with this condition
    * @throws FenceException DUR100 if the prefix is invalid
    */
+  @CheckReturnValue
   WorkFilter keyPrefix(String prefix);
 
   /**
@@ -135,6 +146,7 @@ public sealed interface WorkFilter permits DefaultWorkFilter {
    * @return a copy with this condition
    * @throws FenceException DUR100 if no label can have this name or value
    */
+  @CheckReturnValue
   WorkFilter label(String name, String value);
 
   /**
@@ -144,6 +156,7 @@ public sealed interface WorkFilter permits DefaultWorkFilter {
    * @return a copy with this condition
    * @throws FenceException DUR100 unless the value has 1 to 200 printable characters
    */
+  @CheckReturnValue
   WorkFilter labelValue(String value);
 
   /**
@@ -154,6 +167,7 @@ public sealed interface WorkFilter permits DefaultWorkFilter {
    * @return a copy with this condition
    * @throws FenceException DUR100 unless the reference has 1 to 255 printable characters
    */
+  @CheckReturnValue
   WorkFilter reference(String reference);
 
   /**
@@ -163,6 +177,7 @@ public sealed interface WorkFilter permits DefaultWorkFilter {
    * @param revision the expected revision
    * @return a copy with this condition
    */
+  @CheckReturnValue
   WorkFilter revision(long revision);
 
   /**
@@ -172,6 +187,7 @@ public sealed interface WorkFilter permits DefaultWorkFilter {
    * @return a copy with this condition
    * @throws FenceException DUR100 if the scope is not a valid identifier
    */
+  @CheckReturnValue
   WorkFilter scope(String scope);
 
   /**
@@ -181,6 +197,7 @@ public sealed interface WorkFilter permits DefaultWorkFilter {
    * @return a copy with this condition
    * @throws FenceException DUR100 unless the name has 1 to 200 characters
    */
+  @CheckReturnValue
   WorkFilter contract(String contract);
 
   /**
@@ -191,6 +208,7 @@ public sealed interface WorkFilter permits DefaultWorkFilter {
    * @return a copy with this condition
    * @throws FenceException DUR100 unless the code has 1 to 200 characters
    */
+  @CheckReturnValue
   WorkFilter code(String code);
 
   /**
@@ -199,6 +217,7 @@ public sealed interface WorkFilter permits DefaultWorkFilter {
    * @param effect the effect
    * @return a copy with this condition
    */
+  @CheckReturnValue
   WorkFilter effect(Effect effect);
 
   /**
@@ -208,6 +227,7 @@ public sealed interface WorkFilter permits DefaultWorkFilter {
    * @return a copy with this condition
    * @throws FenceException DUR100 if the time is after the year 9999
    */
+  @CheckReturnValue
   WorkFilter changedSince(Instant time);
 
   /**
@@ -216,12 +236,14 @@ public sealed interface WorkFilter permits DefaultWorkFilter {
    *
    * @return a copy with this setting
    */
+  @CheckReturnValue
   WorkFilter includingScheduled();
 
   /**
    * {@return whether bulk retry and reschedule commands also apply to jobs with a future start
    * time}
    */
+  @Provisional
   boolean includesScheduled();
 
   /**
@@ -231,9 +253,11 @@ public sealed interface WorkFilter permits DefaultWorkFilter {
    *
    * @return a copy with this setting
    */
+  @CheckReturnValue
   WorkFilter includingCanceled();
 
   /** {@return whether a retry also applies to canceled jobs} */
+  @Provisional
   boolean includesCanceled();
 
   /**
@@ -242,56 +266,74 @@ public sealed interface WorkFilter permits DefaultWorkFilter {
    *
    * @return a copy with this setting
    */
+  @CheckReturnValue
   WorkFilter includingRejected();
 
   /** {@return whether a retry also applies to rejected jobs} */
+  @Provisional
   boolean includesRejected();
 
   /** {@return the effect, if set} */
+  @Provisional
   Optional<Effect> effect();
 
   /** {@return the jobs passed to {@link #exactly}, if any} */
+  @Provisional
   Optional<List<WorkRevision>> jobs();
 
   /** {@return whether the filter identifies its jobs by key, ID or {@link #exactly}} */
+  @Provisional
   boolean namesJobs();
 
   /** {@return the job's key, if set} */
+  @Provisional
   Optional<String> key();
 
   /** {@return the key prefix, if set} */
+  @Provisional
   Optional<String> keyPrefix();
 
   /** {@return the required labels by name, in the order in which they were added} */
+  @Provisional
   Map<String, String> labels();
 
   /** {@return the value that a label of any name must have, if set} */
+  @Provisional
   Optional<String> labelValue();
 
   /** {@return the provider's ID of an operation, if set} */
+  @Provisional
   Optional<String> reference();
 
   /** {@return the status, if set} */
+  @Provisional
   Optional<DisplayStatus> status();
 
   /** {@return the state, if set} */
+  @Provisional
   Optional<WorkState> state();
 
   /** {@return the job ID, if set} */
+  @Provisional
   Optional<UUID> workId();
 
   /** {@return the expected revision, if set} */
+  @Provisional
   Optional<Long> revision();
 
   /** {@return the scope, if set} */
+  @Provisional
   Optional<String> scope();
 
   /** {@return the contract name, if set} */
+  @Provisional
   Optional<String> contract();
 
   /** {@return the code or suspend reason, if set} */
+  @Provisional
   Optional<String> code();
 
   /** {@return the lower bound of the last change, if set} */
+  @Provisional
   Optional<Instant> changedSince();
 }

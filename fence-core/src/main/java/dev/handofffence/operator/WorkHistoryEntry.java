@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Provisional;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -10,6 +11,7 @@ import java.util.Optional;
  * <p>Immutable, and compared by value. {@code toString()} omits the actor and reason, which may
  * contain personal data. Methods may be added to this interface in any release.
  */
+@Provisional
 public interface WorkHistoryEntry {
   /** {@return when the event occurred, by the database clock} */
   Instant recordedAt();

@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Provisional;
 import java.util.UUID;
 
 /**
@@ -8,6 +9,7 @@ import java.util.UUID;
  *
  * <p>Immutable, and compared by value.
  */
+@Provisional
 public sealed interface WorkRevision permits DefaultWorkRevision {
 
   /**

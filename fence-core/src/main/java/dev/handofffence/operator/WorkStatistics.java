@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Provisional;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -15,6 +16,7 @@ import java.util.function.ToLongFunction;
  *
  * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
  */
+@Provisional
 public interface WorkStatistics {
   /** {@return when the statistics were read} */
   Instant readAt();
@@ -100,6 +102,7 @@ public interface WorkStatistics {
   }
 
   /** The period that statistics cover. */
+  @Provisional
   enum Period {
     /** The last hour, in 60 buckets of one minute. */
     HOUR,
@@ -108,6 +111,7 @@ public interface WorkStatistics {
   }
 
   /** How the backlog has changed in the last five minutes. */
+  @Provisional
   enum Trend {
     /** There are more jobs than before. */
     GROWING,
@@ -122,6 +126,7 @@ public interface WorkStatistics {
    *
    * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
    */
+  @Provisional
   interface Bucket {
     /** {@return the start of the interval} */
     Instant start();

@@ -2,6 +2,7 @@ package dev.handofffence.operator;
 
 import dev.handofffence.Effect;
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.Provisional;
 import dev.handofffence.WorkState;
 import java.time.Instant;
 import java.util.Optional;
@@ -11,6 +12,7 @@ import java.util.UUID;
  * An immutable snapshot of a job, without its payload. Times use the database clock. Methods may be
  * added to this interface in any release.
  */
+@Provisional
 public interface WorkView {
 
   /** {@return the job ID} */

@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Provisional;
 import java.util.List;
 import java.util.UUID;
 
@@ -7,6 +8,7 @@ import java.util.UUID;
  * Lists, drains and disconnects workers. Created by {@link WorkerAdmin#list}, whose settings and
  * errors apply. Thread-safe. Methods may be added in any release.
  */
+@Provisional
 public interface WorkerAdmin {
 
   /** {@return up to 1,000 workers, most recent heartbeat first} */

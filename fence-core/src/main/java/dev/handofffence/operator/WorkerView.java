@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Provisional;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -11,6 +12,7 @@ import java.util.UUID;
  *
  * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
  */
+@Provisional
 public interface WorkerView {
   /** {@return the ID under which the worker holds leases} */
   UUID workerId();

@@ -1,5 +1,6 @@
 package dev.handofffence.store;
 
+import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.FenceException;
 import java.util.Objects;
 import java.util.Optional;
@@ -37,6 +38,7 @@ public sealed interface DatabaseRoles permits DefaultDatabaseRoles {
    * @param role can only purge and erase data, for example with {@link WorkStore#purge}
    * @throws FenceException DUR100 if a name is empty, longer than 63 characters or used twice
    */
+  @CheckReturnValue
   DatabaseRoles retention(String role);
 
   /**
@@ -45,6 +47,7 @@ public sealed interface DatabaseRoles permits DefaultDatabaseRoles {
    * @param role has read-only access to what the operator role can read
    * @throws FenceException DUR100 if a name is empty, longer than 63 characters or used twice
    */
+  @CheckReturnValue
   DatabaseRoles viewer(String role);
 
   /** {@return the name of the runtime role} */

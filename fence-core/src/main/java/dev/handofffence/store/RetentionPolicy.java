@@ -1,5 +1,6 @@
 package dev.handofffence.store;
 
+import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.FenceException;
 import dev.handofffence.WorkState;
 import java.time.Duration;
@@ -51,6 +52,7 @@ public sealed interface RetentionPolicy permits DefaultRetentionPolicy {
    * @throws FenceException DUR100 if the set is empty or contains another state; also if an earlier
    *     call has excluded one of the states
    */
+  @CheckReturnValue
   RetentionPolicy onlyStates(Set<WorkState> states);
 
   /**
@@ -64,6 +66,7 @@ public sealed interface RetentionPolicy permits DefaultRetentionPolicy {
    * @throws FenceException DUR100 if the name is invalid, or the policy has contracts of its own;
    *     also if the contract already has another policy
    */
+  @CheckReturnValue
   RetentionPolicy forContract(String contract, RetentionPolicy policy);
 
   /**

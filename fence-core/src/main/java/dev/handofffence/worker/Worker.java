@@ -1,5 +1,6 @@
 package dev.handofffence.worker;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.FenceException;
 import dev.handofffence.Provider;
@@ -71,6 +72,7 @@ public interface Worker extends AutoCloseable {
      * @throws FenceException DUR100 if a contract already has a definition, or a definition lacks
      *     a required reconciler, or omits a reconciler or callback that its executor implements
      */
+    @CanIgnoreReturnValue
     Builder register(WorkDefinition<?, ?>... definitions);
 
     /**
@@ -83,6 +85,7 @@ public interface Worker extends AutoCloseable {
      * @return this builder
      * @throws dev.handofffence.FenceException DUR100 if a name is declared twice
      */
+    @CanIgnoreReturnValue
     Builder schedule(Schedule... schedules);
 
     /**
@@ -97,6 +100,7 @@ public interface Worker extends AutoCloseable {
      * @param provider the provider's name and the settings to change
      * @return this builder
      */
+    @CanIgnoreReturnValue
     Builder mergeProvider(Provider provider);
 
     /**
@@ -116,6 +120,7 @@ public interface Worker extends AutoCloseable {
      * @return this builder
      * @throws FenceException DUR100 if a value is out of range
      */
+    @CanIgnoreReturnValue
     Builder concurrency(int concurrency);
 
     /**
@@ -131,6 +136,7 @@ public interface Worker extends AutoCloseable {
      * @return this builder
      * @throws FenceException DUR100 if a value is out of range
      */
+    @CanIgnoreReturnValue
     Builder connectionPoolSize(int size);
 
     /**
@@ -144,6 +150,7 @@ public interface Worker extends AutoCloseable {
      *     concurrent} attempts; the worker never shuts it down
      * @return this builder
      */
+    @CanIgnoreReturnValue
     Builder threadPool(Executor threadPool);
 
     /**
@@ -152,6 +159,7 @@ public interface Worker extends AutoCloseable {
      * @param dispatcher a data source that connects as the dispatcher role
      * @return this builder
      */
+    @CanIgnoreReturnValue
     Builder dispatcher(DataSource dispatcher);
 
     /**
@@ -161,6 +169,7 @@ public interface Worker extends AutoCloseable {
      * @return this builder
      * @throws FenceException DUR100 if a value is out of range
      */
+    @CanIgnoreReturnValue
     Builder name(String name);
 
     /**
@@ -173,6 +182,7 @@ public interface Worker extends AutoCloseable {
      * @return this builder
      * @throws FenceException DUR100 if a value is out of range
      */
+    @CanIgnoreReturnValue
     Builder pollInterval(Duration min, Duration max);
 
     /**
@@ -181,6 +191,7 @@ public interface Worker extends AutoCloseable {
      * @param enabled pass false behind a connection pooler in transaction mode
      * @return this builder
      */
+    @CanIgnoreReturnValue
     Builder useNotifications(boolean enabled);
 
     /**
@@ -191,6 +202,7 @@ public interface Worker extends AutoCloseable {
      * @return this builder
      * @throws FenceException DUR100 if a value is out of range
      */
+    @CanIgnoreReturnValue
     Builder heartbeatInterval(Duration interval);
 
     /**
@@ -202,6 +214,7 @@ public interface Worker extends AutoCloseable {
      * @return this builder
      * @throws FenceException DUR100 if a value is out of range
      */
+    @CanIgnoreReturnValue
     Builder stallThreshold(Duration threshold);
 
     /**
@@ -212,6 +225,7 @@ public interface Worker extends AutoCloseable {
      * @return this builder
      * @throws FenceException DUR100 if a value is out of range
      */
+    @CanIgnoreReturnValue
     Builder drainTimeout(Duration timeout);
 
     /**
@@ -222,6 +236,7 @@ public interface Worker extends AutoCloseable {
      * @return this builder
      * @throws FenceException DUR100 if a value is out of range
      */
+    @CanIgnoreReturnValue
     Builder stopTimeout(Duration timeout);
 
     /**

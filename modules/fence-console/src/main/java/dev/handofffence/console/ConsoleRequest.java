@@ -1,5 +1,6 @@
 package dev.handofffence.console;
 
+import com.google.errorprone.annotations.CheckReturnValue;
 import java.util.Map;
 import java.util.Optional;
 
@@ -29,6 +30,7 @@ public sealed interface ConsoleRequest permits DefaultConsoleRequest {
    * @param headers the first value of each header; copied, with the names in lowercase
    * @return a copy of this request
    */
+  @CheckReturnValue
   ConsoleRequest headers(Map<String, String> headers);
 
   /**
@@ -37,6 +39,7 @@ public sealed interface ConsoleRequest permits DefaultConsoleRequest {
    * @param parameters the first decoded value of each parameter; copied
    * @return a copy of this request
    */
+  @CheckReturnValue
   ConsoleRequest parameters(Map<String, String> parameters);
 
   /**
@@ -45,6 +48,7 @@ public sealed interface ConsoleRequest permits DefaultConsoleRequest {
    * @param formFields the fields, such as the server's CSRF token; copied
    * @return a copy of this request
    */
+  @CheckReturnValue
   ConsoleRequest formFields(Map<String, String> formFields);
 
   /**

@@ -1,5 +1,6 @@
 package dev.handofffence.console;
 
+import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.Encryption;
 import dev.handofffence.console.ConsoleUser.Permission;
 import javax.sql.DataSource;
@@ -42,6 +43,7 @@ public sealed interface FenceConsole permits DefaultFenceConsole {
    * @param dataSource a data source for the viewer role
    * @return a copy with this data source
    */
+  @CheckReturnValue
   FenceConsole viewer(DataSource dataSource);
 
   /**
@@ -52,6 +54,7 @@ public sealed interface FenceConsole permits DefaultFenceConsole {
    * @return a copy with this secret
    * @throws IllegalArgumentException if the secret is too short
    */
+  @CheckReturnValue
   FenceConsole secret(byte[] secret);
 
   /**
@@ -61,6 +64,7 @@ public sealed interface FenceConsole permits DefaultFenceConsole {
    * @param keys the keys that the application uses
    * @return a copy with these keys
    */
+  @CheckReturnValue
   FenceConsole encryption(Encryption keys);
 
   /**

@@ -1,5 +1,6 @@
 package dev.handofffence.jta;
 
+import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.FenceException;
 import dev.handofffence.TransactionRunner;
 import jakarta.persistence.EntityManager;
@@ -47,6 +48,7 @@ public sealed interface JtaTransactions extends TransactionRunner permits Defaul
    * @param entityManager a transaction-scoped entity manager, as the container injects it
    * @return a new runner
    */
+  @CheckReturnValue
   JtaTransactions jpa(EntityManager entityManager);
 
   /**

@@ -1,5 +1,6 @@
 package dev.handofffence.mail;
 
+import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.FenceException;
 import dev.handofffence.Provider;
 import dev.handofffence.ProviderAdapter;
@@ -94,6 +95,7 @@ public sealed interface MailServer permits DefaultMailServer {
    * @param password the password; null or empty for the default
    * @return a copy with this setting
    */
+  @CheckReturnValue
   MailServer login(@Nullable String username, @Nullable String password);
 
   /**

@@ -1,5 +1,6 @@
 package dev.handofffence.stripe;
 
+import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.FenceException;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
@@ -63,6 +64,7 @@ public sealed interface StripeAccount extends StripeAdapters permits DefaultStri
    * @return a copy with this setting
    * @throws FenceException DUR100 if the URL is invalid
    */
+  @CheckReturnValue
   StripeAccount url(String url);
 
   /**
@@ -72,6 +74,7 @@ public sealed interface StripeAccount extends StripeAdapters permits DefaultStri
    * @return a copy with this setting
    * @throws FenceException DUR100 if the value is out of range
    */
+  @CheckReturnValue
   StripeAccount timeout(Duration timeout);
 
   /**
@@ -82,6 +85,7 @@ public sealed interface StripeAccount extends StripeAdapters permits DefaultStri
    * @param http the client
    * @return a copy with this setting
    */
+  @CheckReturnValue
   StripeAccount httpClient(OkHttpClient http);
 
   /**
@@ -96,5 +100,6 @@ public sealed interface StripeAccount extends StripeAdapters permits DefaultStri
    * @param listener must be thread-safe; if it throws, the event or lookup fails and is repeated
    * @return a copy with this setting
    */
+  @CheckReturnValue
   StripeAccount onCustomerAction(Consumer<? super CustomerAction> listener);
 }

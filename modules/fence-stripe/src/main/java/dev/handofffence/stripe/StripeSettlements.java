@@ -2,6 +2,7 @@ package dev.handofffence.stripe;
 
 import static java.util.Objects.requireNonNull;
 
+import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.FenceException;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.operator.AuditInfo;
@@ -68,6 +69,7 @@ public sealed interface StripeSettlements permits DefaultStripeSettlements {
    * @param scope the scope
    * @return a copy with this scope
    */
+  @CheckReturnValue
   StripeSettlements inScope(String scope);
 
   /**

@@ -1,5 +1,6 @@
 package dev.handofffence.telemetry;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkListener;
 import dev.handofffence.WorkState;
@@ -195,6 +196,7 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
    * @param worker the worker of this process
    * @return this instance
    */
+  @CanIgnoreReturnValue
   public WorkMetrics watch(Worker worker) {
     Gauge.builder(HEALTHY, worker, each -> each.health().isHealthy() ? 1 : 0)
         .description("1 if the worker is healthy, otherwise 0")
@@ -221,6 +223,7 @@ public final class WorkMetrics implements WorkListener, AutoCloseable {
    * @param operator an operator that can read all scopes
    * @return this instance
    */
+  @CanIgnoreReturnValue
   public WorkMetrics watch(WorkOperator operator) {
     storeGauges.start(operator);
     return this;

@@ -1,5 +1,6 @@
 package dev.handofffence.test;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -84,6 +85,7 @@ public sealed interface FakeProvider<R extends @Nullable Object> permits Default
    * @return this provider
    * @throws IllegalArgumentException if the lifetime is not positive
    */
+  @CanIgnoreReturnValue
   FakeProvider<R> keyLifetime(Duration lifetime);
 
   /**
@@ -162,6 +164,7 @@ public sealed interface FakeProvider<R extends @Nullable Object> permits Default
    * @param failure creates the exception
    * @return this provider
    */
+  @CanIgnoreReturnValue
   FakeProvider<R> mayThrow(Supplier<? extends Exception> failure);
 
   /**
@@ -172,5 +175,6 @@ public sealed interface FakeProvider<R extends @Nullable Object> permits Default
    * @param decline returns the response or throws the exception of a declined request
    * @return this provider
    */
+  @CanIgnoreReturnValue
   FakeProvider<R> mayDecline(Callable<? extends R> decline);
 }

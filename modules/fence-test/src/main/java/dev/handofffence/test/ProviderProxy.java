@@ -1,5 +1,6 @@
 package dev.handofffence.test;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -54,6 +55,7 @@ public sealed interface ProviderProxy extends AutoCloseable permits DefaultProvi
    * @param key extracts the key, as in {@code request -> request.header("PayPal-Request-Id")}
    * @return this proxy
    */
+  @CanIgnoreReturnValue
   ProviderProxy idempotencyKey(Function<Request, Optional<String>> key);
 
   /**
@@ -63,6 +65,7 @@ public sealed interface ProviderProxy extends AutoCloseable permits DefaultProvi
    * @param requests selects the requests, as in {@code request -> request.path().equals("/token")}
    * @return this proxy
    */
+  @CanIgnoreReturnValue
   ProviderProxy exempt(Predicate<Request> requests);
 
   /**
@@ -76,6 +79,7 @@ public sealed interface ProviderProxy extends AutoCloseable permits DefaultProvi
    * @return this proxy
    * @throws IllegalArgumentException if the delay is negative
    */
+  @CanIgnoreReturnValue
   ProviderProxy maxDelay(Duration delay);
 
   /**
@@ -86,6 +90,7 @@ public sealed interface ProviderProxy extends AutoCloseable permits DefaultProvi
    * @param body returns what the provider sends with a given HTTP status; it is encoded as UTF-8
    * @return this proxy
    */
+  @CanIgnoreReturnValue
   ProviderProxy errorBody(String contentType, IntFunction<String> body);
 
   /**
@@ -99,6 +104,7 @@ public sealed interface ProviderProxy extends AutoCloseable permits DefaultProvi
    * @return this proxy
    * @throws IllegalArgumentException if the status is not between 200 and 599
    */
+  @CanIgnoreReturnValue
   ProviderProxy mayDecline(int status, String contentType, String body);
 
   /** Forwards the next request, and then closes the client's connection without a response. */

@@ -1,5 +1,6 @@
 package dev.handofffence.test;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
@@ -50,6 +51,7 @@ public interface TestWorker {
    * @param definitions the definitions to register
    * @return this worker
    */
+  @CanIgnoreReturnValue
   TestWorker register(WorkDefinition<?, ?>... definitions);
 
   /**
@@ -195,6 +197,7 @@ public interface TestWorker {
    *     a schema applies to every schema.
    * @return this worker
    */
+  @CanIgnoreReturnValue
   TestWorker allowUnlockedReads(String... tables);
 
   /**
@@ -210,5 +213,6 @@ public interface TestWorker {
    * @param contract a contract whose jobs nothing in your tables can revoke
    * @return this worker
    */
+  @CanIgnoreReturnValue
   TestWorker allowUnlockedAuthorization(WorkContract<?, ?> contract);
 }
