@@ -275,6 +275,10 @@
                     <condition property="api.patchRelease" else="false">
                       <matches string="${api.baseline} ${revision}" pattern="^(\d+\.\d+\.)\S+ \1" />
                     </condition>
+                    <!-- A patch release must also keep the provisional API, so it excludes nothing more. -->
+                    <condition property="api.alsoExcluded" value="dev.handofffence.internal" else="@dev.handofffence.Provisional">
+                      <istrue value="${api.patchRelease}" />
+                    </condition>
                   </target>
                 </configuration>
               </execution>
@@ -296,6 +300,7 @@
               <parameter>
                 <excludes>
                   <exclude>dev.handofffence.internal</exclude>
+                  <exclude>${api.alsoExcluded}</exclude>
                 </excludes>
                 <breakBuildBasedOnSemanticVersioning>true</breakBuildBasedOnSemanticVersioning>
                 <breakBuildBasedOnSemanticVersioningForMajorVersionZero>${api.patchRelease}</breakBuildBasedOnSemanticVersioningForMajorVersionZero>

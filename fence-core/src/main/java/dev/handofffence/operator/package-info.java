@@ -1,6 +1,9 @@
 /**
  * Queries and commands for operators. The entry point is {@link
  * dev.handofffence.operator.WorkOperator}.
+ *
+ * <p>The commands on jobs and the check of settlement reports are stable. Most other types are
+ * {@link dev.handofffence.Provisional}, so a minor release may change them.
  */
 @NullMarked
 package dev.handofffence.operator;

@@ -1,11 +1,18 @@
 package dev.handofffence.testing;
 
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaMember;
+import com.tngtech.archunit.core.domain.JavaMethod;
+import com.tngtech.archunit.core.domain.JavaModifier;
+import com.tngtech.archunit.core.domain.properties.HasAnnotations;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
 import java.lang.reflect.Member;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** Checks a public type against the rules under "API conventions" in CONTRIBUTING.md. */
@@ -23,7 +30,76 @@ final class ApiRules {
           "contractName", "call it contract",
           "jobId", "call it workId");
 
+  private static final String CHECK = "com.google.errorprone.annotations.CheckReturnValue";
+  private static final String CAN_IGNORE = "com.google.errorprone.annotations.CanIgnoreReturnValue";
+
+  /** The only types of the operator package that are not provisional. */
+  private static final Set<String> STABLE_OPERATOR_TYPES =
+      Set.of("AuditInfo", "CommandResult", "Settlement", "SettlementAdmin", "SettlementLine", "SettlementResult", "WorkFilter", "WorkOperator");
+
   private ApiRules() {}
+
+  /**
+   * Returns one message for each missing annotation. This reads the class files, because reflection
+   * cannot see {@code CanIgnoreReturnValue}.
+   */
+  static List<String> missingAnnotations(List<Class<?>> types) {
+    List<String> found = new ArrayList<>();
+    for (JavaClass type : new ClassFileImporter().importClasses(types)) {
+      if (!isProvisional(type) && mustBeProvisional(type)) {
+        found.add(type.getName() + " needs @Provisional");
+      }
+      for (JavaMember member : type.getMembers()) {
+        if (!isVisible(member)) {
+          continue;
+        }
+        if (!isProvisional(type)
+            && !isProvisional(member)
+            && member.getAllInvolvedRawTypes().stream().anyMatch(ApiRules::isProvisional)) {
+          found.add(member.getFullName() + " exposes a provisional type, so it needs @Provisional");
+        }
+        if (returnsOwnType(member)
+            && member.isAnnotatedWith(CHECK) == member.isAnnotatedWith(CAN_IGNORE)) {
+          found.add(
+              member.getFullName()
+                  + " needs @CheckReturnValue if it returns a copy,"
+                  + " or @CanIgnoreReturnValue if it returns this");
+        }
+      }
+    }
+    return found.stream().sorted().toList();
+  }
+
+  /** A nested type needs its own annotation, because the compatibility check reads it alone. */
+  private static boolean mustBeProvisional(JavaClass type) {
+    boolean isOperatorVocabulary =
+        type.isTopLevelClass()
+            && type.getPackageName().endsWith(".operator")
+            && !STABLE_OPERATOR_TYPES.contains(type.getSimpleName());
+    return isOperatorVocabulary
+        || type.getEnclosingClass().filter(ApiRules::isProvisional).isPresent()
+        || type.getAllClassesSelfIsAssignableTo().stream().anyMatch(ApiRules::isProvisional);
+  }
+
+  /** Matches the simple name, because this module is built before the one with the annotation. */
+  private static boolean isProvisional(HasAnnotations<?> element) {
+    return element.getAnnotations().stream()
+        .anyMatch(each -> each.getRawType().getSimpleName().equals("Provisional"));
+  }
+
+  /** Returns whether an instance method returns its own type, or a supertype other than Object. */
+  private static boolean returnsOwnType(JavaMember member) {
+    return member instanceof JavaMethod method
+        && !method.getModifiers().contains(JavaModifier.STATIC)
+        && !method.getRawReturnType().isEquivalentTo(Object.class)
+        && method.getOwner().isAssignableTo(method.getRawReturnType().getName());
+  }
+
+  private static boolean isVisible(JavaMember member) {
+    Set<JavaModifier> modifiers = member.getModifiers();
+    return (modifiers.contains(JavaModifier.PUBLIC) || modifiers.contains(JavaModifier.PROTECTED))
+        && !modifiers.contains(JavaModifier.SYNTHETIC);
+  }
 
   /** Returns one message for each violation. */
   static List<String> violations(Class<?> type) {

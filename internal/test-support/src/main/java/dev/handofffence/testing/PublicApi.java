@@ -2,6 +2,7 @@ package dev.handofffence.testing;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Field;
@@ -44,7 +45,7 @@ public final class PublicApi {
             .filter(PublicApi::isVisible)
             .toList();
     List<String> violations =
-        types.stream().flatMap(type -> ApiRules.violations(type).stream()).toList();
+        Stream.concat(types.stream().flatMap(type -> ApiRules.violations(type).stream()), ApiRules.missingAnnotations(types).stream()).toList();
     if (!violations.isEmpty()) {
       throw new AssertionError(
           "The public API breaks its conventions:\n" + String.join("\n", violations));
@@ -118,7 +119,7 @@ public final class PublicApi {
                 type.getDeclaredConstructors(), type.getDeclaredFields(), type.getDeclaredMethods())
             .flatMap(Arrays::stream);
     return Stream.concat(
-        Stream.of(header(type)),
+        Stream.of(header(type) + stability(type)),
         members
             .filter(member -> isVisible(member.getModifiers()) && !member.isSynthetic())
             .map(member -> "  " + text(member))
@@ -148,6 +149,13 @@ public final class PublicApi {
       return field.toGenericString();
     }
     Executable executable = member instanceof Method method ? method : (Constructor<?>) member;
-    return executable.toGenericString();
+    return executable.toGenericString() + stability(executable);
+  }
+
+  /** Makes it a change of the snapshot to give or withdraw a promise of compatibility. */
+  private static String stability(AnnotatedElement element) {
+    boolean isProvisional = Stream.of(element.getAnnotations())
+        .anyMatch(each -> each.annotationType().getSimpleName().equals("Provisional"));
+    return isProvisional ? " @Provisional" : "";
   }
 }
