@@ -2,10 +2,10 @@ package shop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.ErrorGroup;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkStatistics;
-import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.postgres.LocalPostgres;
 import java.io.IOException;
 import java.util.Map;

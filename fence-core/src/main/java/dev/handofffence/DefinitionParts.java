@@ -26,7 +26,8 @@ public sealed interface DefinitionParts<P, R> permits DefaultWorkDefinition {
   }
 
   /**
-   * {@return whether the definition was declared with {@link WorkDefinition.AuthorizationStep#alwaysAuthorized}}
+   * {@return whether the definition was declared with {@link
+   * WorkDefinition.AuthorizationStep#alwaysAuthorized}}
    */
   boolean isAlwaysAuthorized();
 
@@ -35,8 +36,8 @@ public sealed interface DefinitionParts<P, R> permits DefaultWorkDefinition {
 
   /**
    * Checks that the definition is complete, and builds the code that a worker runs for each
-   * attempt. That code includes no reconciler, callback or account, so use {@link WorkDefinition#wrap} to
-   * decorate a definition.
+   * attempt. That code includes no reconciler, callback or account, so use {@link
+   * WorkDefinition#wrap} to decorate a definition.
    *
    * @return the executor inside its decorators
    * @throws FenceException DUR100 if a required reconciler is missing, or if an executor implements

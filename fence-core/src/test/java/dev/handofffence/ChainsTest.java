@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.fixture.SourceFiles;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.Settlement;
 import dev.handofffence.operator.WorkFilter;
-import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.store.RetentionPolicy;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;

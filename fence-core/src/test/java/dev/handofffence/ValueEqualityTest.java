@@ -4,12 +4,12 @@ import static java.time.Duration.ofDays;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.operator.Consequence;
-import dev.handofffence.operator.StatusDescription;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.Preview;
 import dev.handofffence.operator.Settlement;
 import dev.handofffence.operator.SettlementLine;
+import dev.handofffence.operator.StatusDescription;
 import dev.handofffence.operator.WorkRevision;
 import dev.handofffence.store.RetentionPolicy;
 import java.time.Instant;

@@ -19,7 +19,8 @@ final class DefaultStatusDescription implements StatusDescription {
   }
 
   static StatusDescription of(WorkView work, Optional<FlowWait> flow) {
-    return flow.filter(wait -> work.status() != DisplayStatus.BLOCKED && outlastsDueTime(wait, work))
+    return flow.filter(
+            wait -> work.status() != DisplayStatus.BLOCKED && outlastsDueTime(wait, work))
         .map(StatusDescription::of)
         .orElseGet(() -> ofStatus(work));
   }
@@ -87,7 +88,8 @@ final class DefaultStatusDescription implements StatusDescription {
               ? untimed("Waiting for a free worker that runs this type of job")
               : new DefaultStatusDescription("Backing off", work.dueAt());
       case RUNNING -> untimed("Claimed by a worker");
-      case PENDING -> new DefaultStatusDescription("Waiting for the provider's outcome", work.dueAt());
+      case PENDING ->
+          new DefaultStatusDescription("Waiting for the provider's outcome", work.dueAt());
       case CHECKING -> untimed("Checking with the provider");
       case NEEDS_ATTENTION ->
           untimed(

@@ -69,8 +69,8 @@ public interface Worker extends AutoCloseable {
      *
      * @param definitions one definition per contract name
      * @return this builder
-     * @throws FenceException DUR100 if a contract already has a definition, or a definition lacks
-     *     a required reconciler, or omits a reconciler or callback that its executor implements
+     * @throws FenceException DUR100 if a contract already has a definition, or a definition lacks a
+     *     required reconciler, or omits a reconciler or callback that its executor implements
      */
     @CanIgnoreReturnValue
     Builder register(WorkDefinition<?, ?>... definitions);

@@ -19,10 +19,10 @@ import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.Waits;
 import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.StatusDescription;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
-import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.WorkView;
 import dev.handofffence.worker.Worker;
 import java.sql.Connection;
@@ -107,7 +107,8 @@ class OrderingKeyTest {
 
     assertThat(started).containsExactly("first");
     assertThat(view("third").status()).isEqualTo(DisplayStatus.BLOCKED);
-    assertThat(StatusDescription.of(view("third"), Optional.empty()).text()).contains("Blocked by first");
+    assertThat(StatusDescription.of(view("third"), Optional.empty()).text())
+        .contains("Blocked by first");
     assertThat(view("first").blockedBy()).isEmpty();
     assertThat(inOrder()).containsExactly("first", "second", "third");
     assertThat(operator.counts())

@@ -35,7 +35,15 @@ final class ApiRules {
 
   /** The only types of the operator package that are not provisional. */
   private static final Set<String> STABLE_OPERATOR_TYPES =
-      Set.of("AuditInfo", "CommandResult", "Settlement", "SettlementAdmin", "SettlementLine", "SettlementResult", "WorkFilter", "WorkOperator");
+      Set.of(
+          "AuditInfo",
+          "CommandResult",
+          "Settlement",
+          "SettlementAdmin",
+          "SettlementLine",
+          "SettlementResult",
+          "WorkFilter",
+          "WorkOperator");
 
   private ApiRules() {}
 

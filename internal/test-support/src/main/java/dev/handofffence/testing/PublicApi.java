@@ -45,7 +45,10 @@ public final class PublicApi {
             .filter(PublicApi::isVisible)
             .toList();
     List<String> violations =
-        Stream.concat(types.stream().flatMap(type -> ApiRules.violations(type).stream()), ApiRules.missingAnnotations(types).stream()).toList();
+        Stream.concat(
+                types.stream().flatMap(type -> ApiRules.violations(type).stream()),
+                ApiRules.missingAnnotations(types).stream())
+            .toList();
     if (!violations.isEmpty()) {
       throw new AssertionError(
           "The public API breaks its conventions:\n" + String.join("\n", violations));
@@ -154,8 +157,9 @@ public final class PublicApi {
 
   /** Makes it a change of the snapshot to give or withdraw a promise of compatibility. */
   private static String stability(AnnotatedElement element) {
-    boolean isProvisional = Stream.of(element.getAnnotations())
-        .anyMatch(each -> each.annotationType().getSimpleName().equals("Provisional"));
+    boolean isProvisional =
+        Stream.of(element.getAnnotations())
+            .anyMatch(each -> each.annotationType().getSimpleName().equals("Provisional"));
     return isProvisional ? " @Provisional" : "";
   }
 }

@@ -54,7 +54,9 @@ class ApiRulesTest {
 
   @Test
   void operatorTypesNestedTypesAndSubtypes_mustBeProvisional() {
-    assertThat(ApiRules.missingAnnotations(List.of(View.class, View.Part.class, SpecialView.class, UnmarkedView.class)))
+    assertThat(
+            ApiRules.missingAnnotations(
+                List.of(View.class, View.Part.class, SpecialView.class, UnmarkedView.class)))
         .containsExactlyInAnyOrder(
             View.Part.class.getName() + " needs @Provisional",
             SpecialView.class.getName() + " needs @Provisional",

@@ -15,7 +15,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The {@code fence settlement apply} command, which checks the store against a settlement report. */
+/**
+ * The {@code fence settlement apply} command, which checks the store against a settlement report.
+ */
 @Command(
     name = "apply",
     description = {

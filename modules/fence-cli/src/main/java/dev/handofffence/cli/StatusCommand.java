@@ -1,7 +1,7 @@
 package dev.handofffence.cli;
 
-import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.DisplayStatus;
+import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkerView;
 import dev.handofffence.store.WorkStore;
 import java.sql.SQLException;

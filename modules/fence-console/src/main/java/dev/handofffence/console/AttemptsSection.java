@@ -2,11 +2,11 @@ package dev.handofffence.console;
 
 import dev.handofffence.Effect;
 import dev.handofffence.ExitExplanation;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.ErrorSource;
 import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkError;
-import dev.handofffence.operator.DisplayStatus;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

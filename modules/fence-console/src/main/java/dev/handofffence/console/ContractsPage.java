@@ -1,7 +1,7 @@
 package dev.handofffence.console;
 
-import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.DisplayStatus;
+import dev.handofffence.operator.WorkCount;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -13,7 +13,9 @@ import java.util.stream.Stream;
 final class ContractsPage {
 
   private static final List<DisplayStatus> STATES =
-      Stream.of(DisplayStatus.values()).filter(status -> status != DisplayStatus.SUCCEEDED).toList();
+      Stream.of(DisplayStatus.values())
+          .filter(status -> status != DisplayStatus.SUCCEEDED)
+          .toList();
 
   private final PageContext context;
 

@@ -1,12 +1,12 @@
 package dev.handofffence.console;
 
 import dev.handofffence.WorkState;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.LookupView;
 import dev.handofffence.operator.OutcomeView;
 import dev.handofffence.operator.WorkContent;
 import dev.handofffence.operator.WorkDetails;
-import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.WorkView;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;

@@ -1,10 +1,10 @@
 package dev.handofffence.console;
 
 import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.FailoverAdmin;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.WorkOperator;
-import dev.handofffence.operator.DisplayStatus;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

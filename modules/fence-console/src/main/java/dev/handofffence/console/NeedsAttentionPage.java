@@ -1,13 +1,13 @@
 package dev.handofffence.console;
 
 import dev.handofffence.Effect;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.ForeignOperation;
 import dev.handofffence.operator.PauseView;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkCount;
-import dev.handofffence.operator.DisplayStatus;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,7 +60,8 @@ final class NeedsAttentionPage {
         needingAttention(counts)
             .filter(
                 count ->
-                    !count.state().isTerminal() && count.status() != DisplayStatus.NEEDS_ATTENTION));
+                    !count.state().isTerminal()
+                        && count.status() != DisplayStatus.NEEDS_ATTENTION));
     addPausesAndHolds();
     addJobs(
         "Retrying",
@@ -97,7 +98,8 @@ final class NeedsAttentionPage {
             "After an outage, retry the {}. By default, a retry skips canceled and rejected jobs.",
             context.link("/work?state=failed&since=hour", "failures of the last hour")),
         counts.stream()
-            .filter(count -> count.status() == DisplayStatus.FAILED && !isFinishedButUnknown(count)));
+            .filter(
+                count -> count.status() == DisplayStatus.FAILED && !isFinishedButUnknown(count)));
     return context.page(
         "/attention", "Problems", Html.of("<div class=\"attention\">{}</div>", sections));
   }

@@ -1,10 +1,10 @@
 package dev.handofffence.console;
 
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkStatistics;
-import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.WorkerView;
 import java.util.ArrayList;
 import java.util.List;
@@ -86,7 +86,9 @@ final class OverviewAlerts {
   private void addOutages(WorkStatistics statistics) {
     statistics.unfinished().stream()
         .filter(
-            count -> count.status() == DisplayStatus.RETRYING || count.status() == DisplayStatus.CHECKING)
+            count ->
+                count.status() == DisplayStatus.RETRYING
+                    || count.status() == DisplayStatus.CHECKING)
         .filter(count -> count.code().isPresent() && !count.failingFor().isZero())
         .limit(MAX_OUTAGES)
         .forEach(

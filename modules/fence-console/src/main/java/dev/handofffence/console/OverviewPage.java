@@ -1,10 +1,10 @@
 package dev.handofffence.console;
 
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.ErrorGroup;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkStatistics;
 import dev.handofffence.operator.WorkStatistics.Period;
-import dev.handofffence.operator.DisplayStatus;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

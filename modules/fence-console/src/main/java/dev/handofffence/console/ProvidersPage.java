@@ -4,15 +4,15 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Limit;
 import dev.handofffence.Problem;
 import dev.handofffence.operator.AuditInfo;
-import dev.handofffence.operator.StatusDescription;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.PauseView;
 import dev.handofffence.operator.ProviderView;
+import dev.handofffence.operator.StatusDescription;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkStatistics;
-import dev.handofffence.operator.DisplayStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -165,7 +165,8 @@ final class ProvidersPage implements Submission {
         counts.stream()
             .filter(
                 count ->
-                    (count.status() == DisplayStatus.RETRYING || count.status() == DisplayStatus.CHECKING)
+                    (count.status() == DisplayStatus.RETRYING
+                            || count.status() == DisplayStatus.CHECKING)
                         && count.code().isPresent())
             .filter(count -> provider.contracts().contains(count.contract()))
             .toList();
@@ -340,7 +341,8 @@ final class ProvidersPage implements Submission {
             .filter(count -> contracts.contains(count.contract()))
             .filter(
                 count ->
-                    count.status() == DisplayStatus.QUEUED || count.status() == DisplayStatus.RETRYING)
+                    count.status() == DisplayStatus.QUEUED
+                        || count.status() == DisplayStatus.RETRYING)
             .mapToLong(WorkCount::count)
             .sum();
     return Html.of(

@@ -1,9 +1,9 @@
 package dev.handofffence.spring;
 
 import dev.handofffence.WorkState;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkOperator;
-import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.WorkerView;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;

@@ -330,7 +330,8 @@ class PaymentLifeTest extends StripeFixture {
       assertThat(List.of(stripe.requests(), second.requests())).containsOnly(1);
       assertThat(DefinitionParts.of(definition).accountOf("default")).contains("acct_fake:test");
       assertThat(DefinitionParts.of(definition).accountOf("b")).contains("acct_fake");
-      assertThatThrownBy(() -> DefinitionParts.of(definition).accountOf("c")).hasMessageContaining("no Stripe account");
+      assertThatThrownBy(() -> DefinitionParts.of(definition).accountOf("c"))
+          .hasMessageContaining("no Stripe account");
       assertThat(deliver(stripe.sign(second.update("pi_1", "succeeded").body(), Instant.now())))
           .isEqualTo("IGNORED");
       assertThat(deliver(stripe.update("pi_1", "succeeded"))).isEqualTo("COMPLETED");
@@ -339,7 +340,8 @@ class PaymentLifeTest extends StripeFixture {
 
   @Test
   void wrappedAdapter_keepsItsContractAndEvents() {
-    var definition = define(CHARGE, new Wrapper(DefinitionParts.of(definitions.get(0)).adapter().orElseThrow()));
+    var definition =
+        define(CHARGE, new Wrapper(DefinitionParts.of(definitions.get(0)).adapter().orElseThrow()));
     worker.register(definition);
     webhook = StripeWebhook.of(queue, account, stripe.webhookSecret(), List.of(definition));
     pay("pm_usBankAccount_success");

@@ -1,6 +1,7 @@
 package dev.handofffence.telemetry;
 
 import dev.handofffence.WorkState;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.ForeignOperation;
@@ -10,7 +11,6 @@ import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkStatistics;
-import dev.handofffence.operator.DisplayStatus;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
@@ -183,7 +183,9 @@ final class StoreGauges implements AutoCloseable {
         each -> Tags.of("contract", each.contract()),
         WorkCount::count);
     setJobs(
-        retrying, counts, each -> each.status() == DisplayStatus.RETRYING && each.code().isPresent());
+        retrying,
+        counts,
+        each -> each.status() == DisplayStatus.RETRYING && each.code().isPresent());
     setJobs(checking, counts, each -> each.status() == DisplayStatus.CHECKING);
     setJobs(pending, counts, each -> each.state() == WorkState.PENDING);
   }

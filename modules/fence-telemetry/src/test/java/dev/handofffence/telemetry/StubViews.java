@@ -2,6 +2,7 @@ package dev.handofffence.telemetry;
 
 import dev.handofffence.Effect;
 import dev.handofffence.Limit;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.ErrorSource;
 import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.FlowTarget;
@@ -11,7 +12,6 @@ import dev.handofffence.operator.ProviderView;
 import dev.handofffence.operator.ScheduleView;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkCount;
-import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.WorkView;
 import java.time.Duration;
 import java.time.Instant;

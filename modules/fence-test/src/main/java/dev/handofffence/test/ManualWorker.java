@@ -235,7 +235,8 @@ final class ManualWorker implements TestWorker {
 
   LockRules lockRules(WorkDefinition<?, ?> definition) {
     boolean isExempt =
-        DefinitionParts.of(definition).isAlwaysAuthorized() || exemptContracts.contains(definition.contract().name());
+        DefinitionParts.of(definition).isAlwaysAuthorized()
+            || exemptContracts.contains(definition.contract().name());
     return new LockRules(exemptTables, !isExempt);
   }
 

@@ -2,13 +2,13 @@ package dev.handofffence.internal.operations.view;
 
 import dev.handofffence.Effect;
 import dev.handofffence.Limit;
+import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.ErrorSource;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.PermitState;
 import dev.handofffence.operator.ScopeState;
 import dev.handofffence.operator.SettlementLine;
-import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.WorkView;
 import dev.handofffence.store.WorkStore;
 import java.time.Duration;
