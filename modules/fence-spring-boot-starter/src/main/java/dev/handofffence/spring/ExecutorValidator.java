@@ -51,7 +51,8 @@ final class ExecutorValidator {
         (name, executor) -> {
           if (!used.contains(name)
               && definitions.values().stream()
-                  .noneMatch(each -> executor.equals(DefinitionParts.of(each).executor()))) {
+                  .map(each -> DefinitionParts.of((WorkDefinition<?, ?>) each))
+                  .noneMatch(parts -> executor.equals(parts.executor()))) {
             throw new SetupException(
                 "No WorkDefinition uses the executor '" + name + "', so it would never run.",
                 "Add a @Bean method that takes the executor as a parameter and returns"
