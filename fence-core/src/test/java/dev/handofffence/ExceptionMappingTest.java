@@ -1,6 +1,7 @@
 package dev.handofffence;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchException;
 
@@ -157,8 +158,10 @@ class ExceptionMappingTest {
           .isInstanceOf(FenceException.class)
           .hasMessageContainingAll("DUR100", type.getSimpleName(), "timeout");
     }
-    definition.ifThrown(type, e -> WorkExit.ambiguous("timeout"));
-    definition.ifThrown(type, e -> WorkExit.reconcile("timeout"));
+    assertThatCode(() -> definition.ifThrown(type, e -> WorkExit.ambiguous("timeout")))
+        .doesNotThrowAnyException();
+    assertThatCode(() -> definition.ifThrown(type, e -> WorkExit.reconcile("timeout")))
+        .doesNotThrowAnyException();
   }
 
   /** The first two are what the JDK's clients throw if a server does not answer. */

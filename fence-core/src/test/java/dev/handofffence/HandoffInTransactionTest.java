@@ -1,5 +1,6 @@
 package dev.handofffence;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchException;
@@ -223,7 +224,7 @@ class HandoffInTransactionTest {
     attempt(kept::set, this::pay);
 
     assertThat(errors.get(0)).hasMessageContainingAll("DUR125", "exactly once");
-    assertThatThrownBy(() -> debit(kept.get())).hasMessageContaining("DUR125");
+    assertThatThrownBy(() -> debit(requireNonNull(kept.get()))).hasMessageContaining("DUR125");
     assertOnlyTheRetryPays(0, "handoff_failed");
   }
 

@@ -70,7 +70,7 @@ class WorkDefinitionTest {
         define(PROVIDER_KEYED)
             .authorize((tx, work) -> false)
             .send(work -> WorkExit.succeeded(charge(work)));
-    definition.ifDenied(WorkExit.failedWithoutEffect("of_a_copy"));
+    var unused = definition.ifDenied(WorkExit.failedWithoutEffect("of_a_copy"));
     assertThat(run(definition).code()).contains("denied");
 
     var custom =

@@ -16,6 +16,7 @@ import dev.handofffence.operator.WorkView;
 import dev.handofffence.worker.RunResult;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestInstance;
@@ -38,7 +39,7 @@ class BadReleaseTest {
     var contract = Store.testContract(safety);
     var badRelease =
         code.equals("account_unknown")
-            ? FlowFixture.sending(contract, work -> OK).account(BadReleaseTest::fail)
+            ? FlowFixture.sending(contract, work -> OK).account(scope -> Optional.of(fail(scope)))
             : FlowFixture.sending(withBrokenUpgrade(contract), work -> OK);
     flow.enqueue(contract, 4, "a");
 
@@ -79,7 +80,7 @@ class BadReleaseTest {
     return old.version(2).upgrade(1, String.class, BadReleaseTest::fail);
   }
 
-  private static <T> T fail(String argument) {
+  private static String fail(String argument) {
     throw new IllegalStateException("a bug in this release");
   }
 

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -155,8 +156,8 @@ class BusinessIdentityTest {
         IntStream.range(1, 10)
             .boxed()
             .reduce(charge("order"), (request, n) -> request.label("n" + n, "v"), (a, b) -> a);
-    for (Runnable call :
-        List.<Runnable>of(
+    for (ThrowingCallable call :
+        List.<ThrowingCallable>of(
             () -> full.label("eleventh", ALICE),
             () -> full.label("customer", ALICE + "\n"),
             () -> full.label("customer", ALICE.repeat(20)),
@@ -168,7 +169,7 @@ class BusinessIdentityTest {
             () -> WorkFilter.exactly(List.of()).label("customer", ALICE),
             () -> WorkFilter.exactly(List.of()).labelValue(ALICE),
             () -> WorkFilter.exactly(List.of()).reference(ALICE))) {
-      assertThatThrownBy(call::run).hasMessageStartingWith("DUR100").hasMessageNotContaining(ALICE);
+      assertThatThrownBy(call).hasMessageStartingWith("DUR100").hasMessageNotContaining(ALICE);
     }
   }
 
