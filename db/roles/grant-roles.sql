@@ -92,6 +92,7 @@ $$
 
         -- 4. Find the roles whose privileges are revoked: current and former service roles, and any other role that can
         -- do more than read. The owner and unrelated read-only roles, such as a monitoring role, keep their privileges.
+        -- So does the role of a service that a later release has added, because this script could not grant them again.
         SELECT string_agg(format('%I', named), ', ') INTO services FROM unnest(service_roles) AS named;
         SELECT string_agg(DISTINCT r.rolname::regrole::text, ', ')
         INTO former
@@ -108,6 +109,10 @@ $$
              JOIN pg_roles r ON r.oid = g.grantee
         WHERE r.rolname <> owner_role
           AND r.rolname <> ALL (service_roles)
+          AND r.oid NOT IN (SELECT (aclexplode(a.attacl)).grantee
+                            FROM pg_attribute a
+                            WHERE a.attrelid = 'durable.service_role'::regclass
+                              AND a.attname NOT IN ('dispatcher', 'runtime', 'operator', 'retention', 'viewer'))
           AND (g.privilege_type NOT IN ('SELECT', 'USAGE') OR g.is_grantable
             OR r.oid IN (SELECT (aclexplode(a.attacl)).grantee
                          FROM pg_attribute a

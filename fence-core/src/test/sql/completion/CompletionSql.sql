@@ -372,7 +372,7 @@ select pg_catalog.set_config(
       from durable.work
       where (
         durable.work.scope_key = :scope_key
-        and durable.work.work_id = event_work
+        and durable.work.work_id = given.event_work
         and pg_catalog.concat(
           durable.work.final_state,
           durable.work.revision,
@@ -386,7 +386,7 @@ select pg_catalog.set_config(
             )
             as varchar
           )
-        ) = work_version
+        ) = given.work_version
       )
       for no key update skip locked
     ) as job,
@@ -396,7 +396,7 @@ select pg_catalog.set_config(
       where (
         durable.completion_event.scope_key = :scope_key
         and durable.completion_event.work_id = job.work_id
-        and durable.completion_event.revision <= event_revision
+        and durable.completion_event.revision <= given.event_revision
       )
       for update
     ) as locked

@@ -23,8 +23,11 @@ from pg_catalog.pg_namespace n
   join pg_catalog.pg_class c on c.relnamespace = n.oid
   join pg_catalog.pg_trigger t on t.tgrelid = c.oid
 where n.nspname = 'durable' and t.tgenabled = 'D'
-union all
-select c.relname || ': security_invoker is off'
+order by 1
+;
+
+-- CatalogSql.VIEWS_WITHOUT_INVOKER
+select c.relname
 from pg_catalog.pg_namespace n
   join pg_catalog.pg_class c on c.relnamespace = n.oid and c.relkind = 'v'
 where n.nspname = 'durable' and c.relname not in ('dispatch_queue', 'due_completion_event', 'open_conflict', 'all_scopes', 'all_pauses',

@@ -243,7 +243,7 @@ from
         on durable.scope.scope_key = durable.work_state.scope_key
     where (
       durable.work_state.scope_key = :scope_key
-      and durable.work_state.work_id = id
+      and durable.work_state.work_id = ids.id
       and durable.scope.scope_id = :scope_id
     )
     offset 0 rows

@@ -140,5 +140,11 @@ class CheckTest {
 
     assertThat(messages()).containsExactly(Problem.SCHEMA_INCONSISTENT.message(), finding);
     assertThatThrownBy(store::storeId).hasMessageContaining("DUR403").hasMessageContaining(finding);
+
+    database.execute(
+        "DO 'BEGIN UPDATE durable.store SET schema_version = 2; EXCEPTION WHEN undefined_table THEN END'");
+    assertThat(messages())
+        .as("a newer schema")
+        .containsExactly(Problem.SCHEMA_INCONSISTENT.message(), finding);
   }
 }

@@ -31,12 +31,20 @@ public final class Columns {
   public static <T> Field<T> column(Table<?> table, Field<T> column) {
     for (Field<?> candidate : table.fields()) {
       if (candidate.getName().equals(column.getName()) && candidate.getType() == column.getType()) {
-        return DSL.field(name(table.getName(), column.getName()), column.getDataType());
+        return qualified(table, column);
       }
     }
     throw new IllegalArgumentException(
         "%s has no column %s of type %s"
             .formatted(table.getName(), column.getName(), column.getType().getSimpleName()));
+  }
+
+  /**
+   * Returns a column of a plain SQL table. Without the table's name, the reference could resolve to
+   * a column that a later schema adds to another table.
+   */
+  public static <T> Field<T> qualified(Table<?> table, Field<T> column) {
+    return DSL.field(name(table.getName(), column.getName()), column.getDataType());
   }
 
   /**

@@ -45,6 +45,7 @@ final class PlanRecorder implements AutoCloseable {
 
   private final Map<String, String> namesByText;
   private final Map<String, Plan> worst = new ConcurrentHashMap<>();
+  private final Map<String, String> errors = new ConcurrentHashMap<>();
   private final List<HikariDataSource> pools = new ArrayList<>();
 
   /**
@@ -123,6 +124,11 @@ final class PlanRecorder implements AutoCloseable {
     return plans;
   }
 
+  /** Returns a message for each SQLSTATE that occurred, even if the library handled the error. */
+  Map<String, String> errors() {
+    return new TreeMap<>(errors);
+  }
+
   boolean hasRecorded(String name) {
     return worst.containsKey(name);
   }
@@ -153,6 +159,9 @@ final class PlanRecorder implements AutoCloseable {
             ? record(method.getReturnType(), result)
             : result;
       } catch (InvocationTargetException e) {
+        if (e.getCause() instanceof SQLException error) {
+          errors.put(String.valueOf(error.getSQLState()), error.toString());
+        }
         throw e.getCause();
       } finally {
         if (target instanceof java.sql.Statement statement

@@ -119,9 +119,11 @@ final class StoreTimeSql {
   static List<StoreTime.JobKey> enqueued(DSLContext tx, String contract) {
     return tx.fetch(
             """
-            select scope_id, idempotency_key
-            from durable.work join durable.scope using (scope_key) join durable.contract using (contract_key)
-            where name = ? order by work_id
+            select s.scope_id, w.idempotency_key
+            from durable.work w
+              join durable.scope s on s.scope_key = w.scope_key
+              join durable.contract c on c.contract_key = w.contract_key
+            where c.name = ? order by w.work_id
             """,
             contract)
         .map(
@@ -219,22 +221,19 @@ final class StoreTimeSql {
     tx.execute("delete from durable.backlog_sample");
     tx.execute("delete from durable.shared_count");
     tx.execute("delete from durable.clock_advance");
-    tx.execute("delete from durable.dispatch");
+    // The schema lists the tables of a job, including those that a later release has added.
+    for (String table :
+        tx.fetch(
+                "select quote_ident(t) from unnest(durable.tables_with('work_id')) t where t <> 'work'")
+            .getValues(0, String.class)) {
+      tx.execute("delete from durable." + table);
+    }
     tx.execute("delete from durable.pending_unblock");
     tx.execute("delete from durable.ordering");
-    tx.execute("delete from durable.completion_event");
-    tx.execute("delete from durable.handoff");
-    tx.execute("delete from durable.permit");
-    tx.execute("delete from durable.attempt_error");
-    tx.execute("delete from durable.work_event");
-    tx.execute("delete from durable.outcome");
     tx.execute("delete from durable.unmatched_outcome");
     tx.execute("delete from durable.route");
     tx.execute("delete from durable.callback");
     tx.execute("delete from durable.reconciler");
-    tx.execute("delete from durable.conflict");
-    tx.execute("delete from durable.operator_command");
-    tx.execute("delete from durable.label");
     tx.execute("delete from durable.work");
   }
 }

@@ -30,11 +30,7 @@ final class CatalogSql {
           where n.nspname = 'durable'
           """);
 
-  /**
-   * Describes manual changes to row-level security, triggers and the {@code security_invoker}
-   * option of views. The query skips the views that show all scopes. They have that option turned
-   * off on purpose, because they must run with the owner's privileges.
-   */
+  /** Describes manual changes to row-level security and triggers. */
   static final Statement DISABLED_PROTECTIONS =
       textQuery(
           """
@@ -53,8 +49,17 @@ final class CatalogSql {
             join pg_catalog.pg_class c on c.relnamespace = n.oid
             join pg_catalog.pg_trigger t on t.tgrelid = c.oid
           where n.nspname = 'durable' and t.tgenabled = 'D'
-          union all
-          select c.relname || ': security_invoker is off'
+          order by 1
+          """);
+
+  /**
+   * Lists the views whose {@code security_invoker} option is off. The query skips this release's
+   * views that show all scopes, because they must run with the owner's privileges.
+   */
+  static final Statement VIEWS_WITHOUT_INVOKER =
+      textQuery(
+          """
+          select c.relname
           from pg_catalog.pg_namespace n
             join pg_catalog.pg_class c on c.relnamespace = n.oid and c.relkind = 'v'
           where n.nspname = 'durable' and c.relname not in ('dispatch_queue', 'due_completion_event', 'open_conflict', 'all_scopes', 'all_pauses',

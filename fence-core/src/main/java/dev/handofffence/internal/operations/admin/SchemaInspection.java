@@ -1,5 +1,7 @@
 package dev.handofffence.internal.operations.admin;
 
+import static dev.handofffence.generated.Tables.STORE;
+
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.generated.Durable;
@@ -30,6 +32,21 @@ import org.jooq.Table;
  */
 record SchemaInspection(
     Optional<StoreRecord> store, Optional<Problem> problem, List<String> details) {
+
+  /**
+   * The tables and views that only the schema's own functions and views refer to. A newer schema
+   * can replace those, and then no longer needs these.
+   */
+  static final Set<String> USED_INDIRECTLY =
+      Set.of(
+          "clock_advance",
+          "ordering",
+          "pending_callback",
+          "pending_unblock",
+          "provider",
+          "reconciler",
+          "shared_count");
+
   static SchemaInspection of(DataSource owner) {
     return OwnerConnection.with(owner, "Inspecting the schema", SchemaInspection::of);
   }
@@ -44,15 +61,22 @@ record SchemaInspection(
       return unreadable(Problem.SCHEMA_MISSING, List.of());
     }
     List<String> details = new ArrayList<>();
-    tables().flatMap(table -> missing(columns, table)).forEach(details::add);
-    if (details.stream().anyMatch(detail -> detail.startsWith("store"))) {
+    if (missing(columns, STORE).findAny().isPresent()) {
+      tables().flatMap(table -> missing(columns, table)).forEach(details::add);
       return unreadable(Problem.SCHEMA_INCONSISTENT, details);
     }
-    details.addAll(CatalogSql.values(RoundTrip.query(connection, CatalogSql.DISABLED_PROTECTIONS)));
     StoreRecord store = StoreSql.store(RoundTrip.query(connection, StoreSql.READ));
     if (store == null) {
       return unreadable(Problem.SCHEMA_INCONSISTENT, List.of("store: the row is missing"));
     }
+    List<Table<?>> required = requiredTables(store.getSchemaVersion());
+    required.stream().flatMap(table -> missing(columns, table)).forEach(details::add);
+    details.addAll(CatalogSql.values(RoundTrip.query(connection, CatalogSql.DISABLED_PROTECTIONS)));
+    // Only the release that adds a view knows whether it is meant to show all scopes. The view can
+    // exist before the last migration of that release has raised the schema version.
+    CatalogSql.values(RoundTrip.query(connection, CatalogSql.VIEWS_WITHOUT_INVOKER)).stream()
+        .filter(view -> tables().anyMatch(table -> table.getName().equals(view)))
+        .forEach(view -> details.add(view + ": security_invoker is off"));
     // A version mismatch takes precedence, because it explains missing objects.
     Optional<Problem> problem = StoreCheck.schemaProblem(store);
     if (problem.isEmpty() && !details.isEmpty()) {
@@ -81,6 +105,13 @@ record SchemaInspection(
 
   private static SchemaInspection unreadable(Problem problem, List<String> details) {
     return new SchemaInspection(Optional.empty(), Optional.of(problem), details);
+  }
+
+  private static List<Table<?>> requiredTables(int schemaVersion) {
+    boolean isNewer = schemaVersion > StoreCheck.SCHEMA_VERSION;
+    return tables()
+        .filter(table -> !(isNewer && USED_INDIRECTLY.contains(table.getName())))
+        .toList();
   }
 
   private static Stream<String> missing(Set<String> columns, Table<?> table) {

@@ -168,7 +168,8 @@ public final class WorkDetailsSql {
                 WorkViewSql.inOrder(ScopedSql.SCOPE_KEY, ORDERING_KEY, ScopedSql.ROW_LIMIT))
             .as("ids", "id", position.getName());
     Table<?> job =
-        WorkViewSql.selectJob(ScopedSql.SCOPE_KEY, Columns.named("id", SQLDataType.UUID))
+        WorkViewSql.selectJob(
+                ScopedSql.SCOPE_KEY, Columns.qualified(ids, Columns.named("id", SQLDataType.UUID)))
             .and(SCOPE.SCOPE_ID.eq(ScopedSql.SCOPE_ID))
             .offset(inline(0)) // prevents flattening into a join
             .asTable("job");
