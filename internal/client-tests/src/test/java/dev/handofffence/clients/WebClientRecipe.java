@@ -31,7 +31,8 @@ final class WebClientRecipe {
                       .uri("/transfers")
                       .bodyValue(work.payload())
                       .exchangeToMono(each -> each.toEntity(String.class))
-                      .block();
+                      .blockOptional()
+                      .orElseThrow();
               int status = response.getStatusCode().value();
               return status == 200 ? succeeded(response.getBody()) : ofHttpError(status, null);
             });

@@ -43,9 +43,7 @@ class StagingCopyTest {
       contract("renew", ProviderSafety.IDEMPOTENT);
 
   private static final List<WorkContract<String, String>> IN_USE =
-      Stream.of(ProviderSafety.values())
-          .map(safety -> contract("pay-" + safety.ordinal(), safety))
-          .toList();
+      Stream.of(ProviderSafety.values()).map(safety -> contract("pay-" + safety, safety)).toList();
 
   private final List<String> calls = new CopyOnWriteArrayList<>();
 

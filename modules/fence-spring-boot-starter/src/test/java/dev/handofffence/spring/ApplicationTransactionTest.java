@@ -29,6 +29,7 @@ import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Tests the guide's handoff in a Spring transaction that the application begins. */
+@SuppressWarnings("NullAway.Init") // each test calls start
 class ApplicationTransactionTest {
 
   private final WorkContract<String, String> contract =

@@ -72,11 +72,11 @@ class StripeSandboxCheck {
 
   private static Sandbox sandbox;
 
-  private final V1Services stripe = sandbox.client().v1();
   private final AtomicBoolean losesRequest = new AtomicBoolean();
   private final AtomicBoolean losesResponse = new AtomicBoolean();
   private final List<String> exchanges = new CopyOnWriteArrayList<>();
   private final List<CustomerAction> actions = new CopyOnWriteArrayList<>();
+  private V1Services stripe;
   private TestWorker worker;
   private WorkQueue queue;
   private StripeWebhook webhook;
@@ -93,6 +93,7 @@ class StripeSandboxCheck {
   void register(TestWorker worker, WorkQueue queue) throws StripeException {
     this.worker = worker;
     this.queue = queue;
+    stripe = sandbox.client().v1();
     var newCustomer = CustomerCreateParams.builder().setDescription("Handoff Fence sandbox check");
     customer = stripe.customers().create(newCustomer.build()).getId();
     StripeAccount account =

@@ -177,7 +177,7 @@ final class UnlockedReadsTest {
             .alwaysAuthorized()
             .send(work -> failedWithoutEffect("done"))
             .reference(id -> id)
-            .wrap(executor -> executor::execute);
+            .wrap(executor -> work -> executor.execute(work));
     assertThat(reportOf(job)).doesNotContain("is not safe");
   }
 
