@@ -43,25 +43,6 @@ final class Monitoring {
       Pattern.compile(
           "\\{alertname=\"(\\w+)\"(?:, contract=\"(.*?)\")?, severity=\"(\\w+)\", time=\"(\\d+)\"}");
 
-  /** Expects no alert, so that promtool prints a series for each minute in which one fires. */
-  private static final String TEST =
-      """
-      rule_files: ['%1$s']
-      evaluation_interval: 1m
-      tests:
-        - interval: 1m
-          input_series:
-            - {series: fence_worker_healthy, values: 1x%2$d}
-            - {series: fence_gauges_age_seconds, values: 0x%2$d}
-      %3$s
-          promql_expr_test:
-            - expr: |
-                max_over_time(count_values by (alertname, contract, severity)
-                  ("time", ALERTS{alertstate="firing"} * time() / 60)[%2$dm:1m])
-              eval_time: %2$dm
-              exp_samples: []
-      """;
-
   /** One uninterrupted firing of a rule. */
   record Alert(String name, String contract, boolean isPage, Duration from, Duration until) {}
 
@@ -144,10 +125,31 @@ final class Monitoring {
                         .map(minute -> minute.values.getOrDefault(name, "stale"))
                         .collect(joining(" ", "      - {series: '" + name + "', values: '", "'}")))
             .collect(joining("\n"));
+    // Expects no alert, so that promtool prints a series for each minute in which one fires.
     Path test =
         Files.writeString(
             directory.resolve("alerts.yml"),
-            String.format(Locale.ROOT, TEST, RULES.toAbsolutePath(), minutes.size() - 1, series));
+            String.format(
+                Locale.ROOT,
+                """
+      rule_files: ['%1$s']
+      evaluation_interval: 1m
+      tests:
+        - interval: 1m
+          input_series:
+            - {series: fence_worker_healthy, values: 1x%2$d}
+            - {series: fence_gauges_age_seconds, values: 0x%2$d}
+      %3$s
+          promql_expr_test:
+            - expr: |
+                max_over_time(count_values by (alertname, contract, severity)
+                  ("time", ALERTS{alertstate="firing"} * time() / 60)[%2$dm:1m])
+              eval_time: %2$dm
+              exp_samples: []
+      """,
+                RULES.toAbsolutePath(),
+                minutes.size() - 1,
+                series));
     Process promtool =
         new ProcessBuilder("promtool", "test", "rules", test.toString())
             .redirectErrorStream(true)
