@@ -132,21 +132,21 @@ final class Monitoring {
             String.format(
                 Locale.ROOT,
                 """
-      rule_files: ['%1$s']
-      evaluation_interval: 1m
-      tests:
-        - interval: 1m
-          input_series:
-            - {series: fence_worker_healthy, values: 1x%2$d}
-            - {series: fence_gauges_age_seconds, values: 0x%2$d}
-      %3$s
-          promql_expr_test:
-            - expr: |
-                max_over_time(count_values by (alertname, contract, severity)
-                  ("time", ALERTS{alertstate="firing"} * time() / 60)[%2$dm:1m])
-              eval_time: %2$dm
-              exp_samples: []
-      """,
+                rule_files: ['%1$s']
+                evaluation_interval: 1m
+                tests:
+                  - interval: 1m
+                    input_series:
+                      - {series: fence_worker_healthy, values: 1x%2$d}
+                      - {series: fence_gauges_age_seconds, values: 0x%2$d}
+                %3$s
+                    promql_expr_test:
+                      - expr: |
+                          max_over_time(count_values by (alertname, contract, severity)
+                            ("time", ALERTS{alertstate="firing"} * time() / 60)[%2$dm:1m])
+                        eval_time: %2$dm
+                        exp_samples: []
+                """,
                 RULES.toAbsolutePath(),
                 minutes.size() - 1,
                 series));
