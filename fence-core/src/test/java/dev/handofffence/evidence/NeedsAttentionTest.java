@@ -230,6 +230,34 @@ class NeedsAttentionTest {
   }
 
   @Tag("slow")
+  @ParameterizedTest
+  @EnumSource
+  void lateSuccessOfAReversedOperation_leavesTheAlertToTheFailover(Shop.Channel channel) {
+    shop.attempt(ORDER, Reply.ACCEPT);
+    Bank.Operation debit = shop.bank.first(ORDER).pay();
+    shop.reverse(debit);
+    shop.rotateEpoch();
+
+    shop.report(debit, channel);
+
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+    assertJob(DisplayStatus.FAILED, false);
+  }
+
+  @Test
+  void reversalThatUncoversAnOlderLoss_needsAttention() {
+    shop.deploy(ProviderSafety.IDEMPOTENT);
+    shop.enqueue(ORDER, Reply.PAY);
+    shop.rotateEpoch();
+    shop.runLater();
+    shop.acknowledgeFailover();
+
+    shop.reverse(shop.bank.first(ORDER));
+
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+    assertJob(DisplayStatus.SUCCEEDED, true);
+  }
+
   @Test
   void finishedJobWithAnOpenRequest_isNotPurgedUntilItIsResolved() {
     shop.deploy(ProviderSafety.IDEMPOTENT);

@@ -503,11 +503,21 @@ final class Ledger {
         && (hasSuccess()
             || openOperation().isPresent()
             || hasOpenAttempt()
-            || reports.stream().filter(Fact::isSuccess).anyMatch(this::followsOpenLoss));
+            || reports.stream().filter(Fact::isSuccess).anyMatch(this::hasHiddenALoss));
   }
 
-  private boolean followsOpenLoss(Fact report) {
-    return openLosses().stream().anyMatch(loss -> loss.revision() < report.revision());
+  /**
+   * A success that arrives after the reversal of its operation never counts, so it hides nothing.
+   */
+  private boolean hasHiddenALoss(Fact success) {
+    List<Fact> knownReversals =
+        only(
+            reversals,
+            each ->
+                each.revision() <= success.revision()
+                    && Objects.equals(each.reference(), success.reference()));
+    return Operation.outlasts(success, knownReversals)
+        && openLosses().stream().anyMatch(loss -> loss.revision() < success.revision());
   }
 
   List<Fact> openLosses() {

@@ -49,7 +49,7 @@ record Operation(
   }
 
   /** Only an operator who knew of a reversal can overrule it. */
-  private static boolean outlasts(Fact success, List<Fact> reversals) {
+  static boolean outlasts(Fact success, List<Fact> reversals) {
     return only(
             reversals,
             each ->
