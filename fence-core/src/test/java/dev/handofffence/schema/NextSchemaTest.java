@@ -164,6 +164,15 @@ class NextSchemaTest {
         .hasMessageContainingAll("DUR403", "clock_advance: the table is missing");
   }
 
+  @Tag("slow")
+  @Test
+  void viewOfAllScopesWithoutANewVersion_isRefused() {
+    database.execute("CREATE VIEW durable.all_jobs AS SELECT work_id FROM durable.work");
+
+    assertThatThrownBy(store::storeId)
+        .hasMessageContainingAll("DUR403", "all_jobs: security_invoker is off");
+  }
+
   private static List<String> messages(List<Finding> findings) {
     return findings.stream().map(Finding::message).toList();
   }

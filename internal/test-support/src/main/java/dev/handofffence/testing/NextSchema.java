@@ -70,6 +70,8 @@ public enum NextSchema {
           CREATE TRIGGER next_remind_trg AFTER INSERT ON durable.work FOR EACH ROW EXECUTE FUNCTION durable.next_remind();
           """)),
 
+  SCHEMA_VERSION(locked("UPDATE durable.store SET schema_version = schema_version + 1;")),
+
   /** Adds a view of the visible scopes and a view of all scopes. */
   VIEWS(
       locked(
@@ -99,8 +101,6 @@ public enum NextSchema {
                                ('next_service', 'SELECT', '{next_service}', 'service_role')
               $view$, rtrim(pg_get_viewdef('durable.service_grant'), ';'));
           """)),
-
-  SCHEMA_VERSION(locked("UPDATE durable.store SET schema_version = schema_version + 1;")),
 
   /** Drops a table that only the test kit uses directly. */
   REMOVAL(

@@ -69,13 +69,15 @@ record SchemaInspection(
     if (store == null) {
       return unreadable(Problem.SCHEMA_INCONSISTENT, List.of("store: the row is missing"));
     }
-    List<Table<?>> required = requiredTables(store.getSchemaVersion());
-    required.stream().flatMap(table -> missing(columns, table)).forEach(details::add);
+    boolean isNewer = store.getSchemaVersion() > StoreCheck.SCHEMA_VERSION;
+    tables()
+        .filter(table -> !(isNewer && USED_INDIRECTLY.contains(table.getName())))
+        .flatMap(table -> missing(columns, table))
+        .forEach(details::add);
     details.addAll(CatalogSql.values(RoundTrip.query(connection, CatalogSql.DISABLED_PROTECTIONS)));
-    // Only the release that adds a view knows whether it is meant to show all scopes. The view can
-    // exist before the last migration of that release has raised the schema version.
+    // Only the release that adds a view knows whether it is meant to show all scopes.
     CatalogSql.values(RoundTrip.query(connection, CatalogSql.VIEWS_WITHOUT_INVOKER)).stream()
-        .filter(view -> tables().anyMatch(table -> table.getName().equals(view)))
+        .filter(view -> !isNewer || tables().anyMatch(table -> table.getName().equals(view)))
         .forEach(view -> details.add(view + ": security_invoker is off"));
     // A version mismatch takes precedence, because it explains missing objects.
     Optional<Problem> problem = StoreCheck.schemaProblem(store);
@@ -105,13 +107,6 @@ record SchemaInspection(
 
   private static SchemaInspection unreadable(Problem problem, List<String> details) {
     return new SchemaInspection(Optional.empty(), Optional.of(problem), details);
-  }
-
-  private static List<Table<?>> requiredTables(int schemaVersion) {
-    boolean isNewer = schemaVersion > StoreCheck.SCHEMA_VERSION;
-    return tables()
-        .filter(table -> !(isNewer && USED_INDIRECTLY.contains(table.getName())))
-        .toList();
   }
 
   private static Stream<String> missing(Set<String> columns, Table<?> table) {
