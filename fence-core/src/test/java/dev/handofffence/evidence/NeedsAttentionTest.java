@@ -259,6 +259,42 @@ class NeedsAttentionTest {
   }
 
   @Test
+  void reversalOfALateSuccessThatPrecededTheLoss_needsAttention() {
+    shop.attempt(ORDER, Reply.PAY_THEN_TIME_OUT);
+    shop.cancel(ORDER);
+    shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
+    shop.webhook(shop.bank.first(ORDER));
+    shop.rotateEpoch();
+    shop.settle();
+    shop.acknowledgeFailover();
+
+    shop.reverse(shop.bank.first(ORDER));
+
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+    assertJob(DisplayStatus.CANCELED, true);
+  }
+
+  @Tag("slow")
+  @Test
+  void reversalOfAnEarlySuccessThatPrecededTheLoss_needsAttention() {
+    shop.deploy(ProviderSafety.PROVIDER_KEYED);
+    shop.bank.beforeResponse =
+        debit -> {
+          shop.webhook(debit);
+          shop.disconnectStandby();
+        };
+    shop.attempt(ORDER, Reply.PAY);
+    shop.failOver();
+    shop.settle();
+    shop.acknowledgeFailover();
+
+    shop.reverse(shop.bank.first(ORDER));
+
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+    assertJob(DisplayStatus.SUCCEEDED, true);
+  }
+
+  @Test
   void finishedJobWithAnOpenRequest_isNotPurgedUntilItIsResolved() {
     shop.deploy(ProviderSafety.IDEMPOTENT);
     shop.attempt(ORDER, Reply.TIME_OUT, Reply.PAY);

@@ -506,18 +506,19 @@ final class Ledger {
             || reports.stream().filter(Fact::isSuccess).anyMatch(this::hasHiddenALoss));
   }
 
-  /**
-   * A success that arrives after the reversal of its operation never counts, so it hides nothing.
-   */
+  /** Whether a success still counted once both it and an open loss were known. */
   private boolean hasHiddenALoss(Fact success) {
-    List<Fact> knownReversals =
-        only(
-            reversals,
-            each ->
-                each.revision() <= success.revision()
-                    && Objects.equals(each.reference(), success.reference()));
-    return Operation.outlasts(success, knownReversals)
-        && openLosses().stream().anyMatch(loss -> loss.revision() < success.revision());
+    return openLosses().stream()
+        .anyMatch(loss -> countedAt(success, Math.max(loss.revision(), success.revision())));
+  }
+
+  private boolean countedAt(Fact success, int revision) {
+    return Operation.outlasts(
+            success,
+            only(reversals, each -> each.revision() <= revision && reverses(each, success)))
+        && reports.stream()
+            .filter(each -> each.revision() > success.revision() && each.revision() <= revision)
+            .noneMatch(each -> overrules(each, success.reference()));
   }
 
   List<Fact> openLosses() {
