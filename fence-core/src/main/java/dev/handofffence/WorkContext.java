@@ -1,5 +1,6 @@
 package dev.handofffence;
 
+import com.google.errorprone.annotations.CheckReturnValue;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -25,6 +26,7 @@ public interface WorkContext<P, R> extends Work<P, R> {
    * @param callback checks authorization and records the handoff in your own tables
    * @return the handoff, which does not run until {@code thenSend} is called
    */
+  @CheckReturnValue
   Handoff<Void, R> handOff(Callback callback);
 
   /**
@@ -40,6 +42,7 @@ public interface WorkContext<P, R> extends Work<P, R> {
    *     to deny the handoff
    * @return the handoff, which does not run until {@code thenSend} is called
    */
+  @CheckReturnValue
   <T> Handoff<T, R> handOffWith(Function<DSLContext, Optional<T>> callback);
 
   /**

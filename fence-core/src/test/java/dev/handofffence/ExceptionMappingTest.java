@@ -28,6 +28,7 @@ import java.net.http.HttpTimeoutException;
 import java.nio.channels.AsynchronousCloseException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.InterruptedByTimeoutException;
+import java.sql.SQLTimeoutException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -73,6 +74,11 @@ class ExceptionMappingTest {
   }
 
   private static final class BadGateway extends ServerError {
+    private static final long serialVersionUID = 1L;
+  }
+
+  /** Has the name of the AWS SDK's exception, which has no cause. */
+  private static final class ApiCallAttemptTimeoutException extends RuntimeException {
     private static final long serialVersionUID = 1L;
   }
 
@@ -175,7 +181,9 @@ class ExceptionMappingTest {
           timeoutOfHttpClient(uri),
           new InterruptedIOException("timeout"),
           new ExecutionException(new TimeoutException()),
-          new ReadTimeoutException());
+          new ReadTimeoutException(),
+          new ApiCallAttemptTimeoutException(),
+          new SQLTimeoutException());
     }
   }
 

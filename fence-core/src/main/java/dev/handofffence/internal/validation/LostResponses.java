@@ -3,6 +3,7 @@ package dev.handofffence.internal.validation;
 import dev.handofffence.WorkExit;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
@@ -30,18 +31,6 @@ public final class LostResponses {
 
   private static final String HTTP_TIMEOUT = "java.net.http.HttpTimeoutException";
 
-  /**
-   * Simple class names. {@code InterruptedIOException} covers socket timeouts and OkHttp's call
-   * timeout, and {@code TimeoutException} covers futures.
-   */
-  private static final Set<String> TIMEOUTS =
-      Set.of(
-          "InterruptedIOException",
-          "InterruptedByTimeoutException",
-          "HttpTimeoutException",
-          "ReadTimeoutException",
-          "TimeoutException");
-
   /** What the JDK, Apache HttpClient, OkHttp and Netty throw if a connection or stream breaks. */
   private static final Set<String> LOST_CONNECTIONS =
       Set.of(
@@ -55,6 +44,7 @@ public final class LostResponses {
           "MalformedChunkCodingException",
           "StreamClosedException",
           "HttpStreamResetException",
+          "H2ConnectionException",
           "StreamResetException",
           "ConnectionShutdownException",
           "PrematureCloseException",
@@ -97,7 +87,7 @@ public final class LostResponses {
       return false;
     }
     return mapping instanceof OfAdapter<?, ?>
-        ? isOneOf(TIMEOUTS, thrown) && !isOneOf(CONNECT_FAILURES, thrown)
+        ? isTimeout(thrown) && !isOneOf(CONNECT_FAILURES, thrown)
         : mayHaveLostResponse(thrown, Collections.newSetFromMap(new IdentityHashMap<>()));
   }
 
@@ -119,7 +109,7 @@ public final class LostResponses {
         return true;
       } else if (isOneOf(CONNECT_FAILURES, cause)) {
         return false;
-      } else if (isOneOf(TIMEOUTS, cause)
+      } else if (isTimeout(cause)
           || isOneOf(LOST_CONNECTIONS, cause)
           || isOneOf(ABANDONED_CALLS, cause)) {
         return true;
@@ -178,8 +168,18 @@ public final class LostResponses {
     return examples.stream().filter(type::isInstance).map(type::cast).findFirst();
   }
 
+  /** {@code InterruptedIOException} covers OkHttp's call timeout. */
+  private static boolean isTimeout(Throwable thrown) {
+    return thrown instanceof InterruptedIOException
+        || classNames(thrown).anyMatch(name -> name.endsWith("TimeoutException"));
+  }
+
   private static boolean isOneOf(Set<String> names, Throwable thrown) {
+    return classNames(thrown).anyMatch(names::contains);
+  }
+
+  private static Stream<String> classNames(Throwable thrown) {
     return Stream.<Class<?>>iterate(thrown.getClass(), Objects::nonNull, Class::getSuperclass)
-        .anyMatch(type -> names.contains(type.getSimpleName()));
+        .map(Class::getSimpleName);
   }
 }
