@@ -54,6 +54,7 @@ class GettingStartedRail {
   void springTutorial_chargesACard() throws Exception {
     configureRepository();
     try (PostgresServer server = PostgresServer.startDurable()) {
+      // A reader of both tutorials already has the other one's role and database.
       DSLContext admin = DSL.using(server.superuser("postgres"), SQLDialect.POSTGRES);
       admin.execute("create role shop login password 'change-me'");
       admin.execute("create database shop owner shop");
@@ -66,18 +67,21 @@ class GettingStartedRail {
                   text.replaceAll(
                           "(?<before><artifactId>fence-.*\\s*<version>)[^<]+",
                           "${before}" + System.getProperty("fence.rail.version"))
-                      .replace("localhost/shop", "localhost:" + port(server) + "/shop")
+                      .replace("localhost/webshop", "localhost:" + port(server) + "/webshop")
                       .replace("localhost:8080", "localhost:" + httpPort));
       assertThat(page.writeFiles()).hasSize(4);
+      run(
+          page.commands().get(0),
+          Map.of("PGHOST", "localhost", "PGPORT", port(server), "PGUSER", "postgres"));
 
       Path output = folder.resolve("output.txt");
       Process shop =
-          shell(page.commands().get(0), Map.of("SERVER_PORT", httpPort))
+          shell(page.commands().get(1), Map.of("SERVER_PORT", httpPort))
               .redirectOutput(output.toFile())
               .start();
       try {
         // The command fails until the shop has started, so repeat it and ignore failures.
-        String orderCommand = page.commands().get(1) + " || true";
+        String orderCommand = page.commands().get(2) + " || true";
         awaitWhileRunning(shop, output, () -> run(orderCommand, Map.of()).endsWith("accepted"));
         awaitWhileRunning(
             shop, output, () -> Files.readString(output).contains("Charged 1999 cents"));
@@ -87,7 +91,6 @@ class GettingStartedRail {
         shop.waitFor();
       }
 
-      admin.execute("create database shop_test owner shop");
       assertThat(run("mvn -B test", Map.of())).contains("Tests run: 2, Failures: 0, Errors: 0");
     }
   }

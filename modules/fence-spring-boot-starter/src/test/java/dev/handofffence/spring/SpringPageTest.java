@@ -106,7 +106,7 @@ class SpringPageTest {
     Files.writeString(
         test,
         Files.readString(test)
-            .replace("spring.datasource.url=jdbc:postgresql://localhost/shop_test", settings)
+            .replace("spring.datasource.url=jdbc:postgresql://localhost/webshop_test", settings)
             .replace(
                 "@SpringBootTest",
                 "@org.springframework.test.annotation.DirtiesContext @SpringBootTest"));
