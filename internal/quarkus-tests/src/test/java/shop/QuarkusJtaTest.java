@@ -328,9 +328,10 @@ class QuarkusJtaTest {
 
   @Test
   void guide_showsTheCodeOfThisApplication() throws IOException {
+    String guide = Files.readString(Path.of("../../docs/transactions.md"));
     List<MatchResult> excerpts =
         Pattern.compile("(?s)```java (\\S+)\n(.*?)```")
-            .matcher(Files.readString(Path.of("../../docs/transactions.md")))
+            .matcher(guide.substring(guide.indexOf("## Quarkus")))
             .results()
             .toList();
 
