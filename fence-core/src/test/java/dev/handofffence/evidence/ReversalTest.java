@@ -171,6 +171,25 @@ class ReversalTest {
     assertReversed();
   }
 
+  @Tag("slow")
+  @ParameterizedTest
+  @CsvSource({
+    "AFTER_A_FAILOVER, WEBHOOK",
+    "AFTER_A_FAILOVER, SETTLEMENT",
+    "AFTER_A_TIMEOUT, WEBHOOK"
+  })
+  void otherChargeAfterTheReversalOfAKeyedRepeat_isRecorded(History history, Channel channel) {
+    Operation repeat = succeed(ProviderSafety.PROVIDER_KEYED, history);
+    shop.reverse(repeat);
+    assertReversed();
+
+    shop.report(shop.bank.create(ORDER, repeat.providerKey, Bank.Status.PAID), channel);
+
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
+    assertThat(shop.conflicts(ORDER))
+        .containsExactly(WorkConflict.Kind.UNEXPECTED_EFFECT, WorkConflict.Kind.CALLBACK_SKIPPED);
+  }
+
   enum Found {
     ALONE,
     WITH_ITS_SUCCESS,

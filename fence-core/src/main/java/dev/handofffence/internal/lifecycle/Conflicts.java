@@ -76,7 +76,8 @@ final class Conflicts {
       }
     }
     for (Request late : only(ledger.requests, each -> each.report().is(Fact.Kind.ACCEPTED))) {
-      if (ledger.mayHaveEffect(late) && isUnexpected(late.report(), ledger.operationOf(late))) {
+      if (ledger.mayHaveEffect(late)
+          && isUnexpected(late.report(), ledger.operationOf(late.report()))) {
         found.add(new Conflict(UNEXPECTED_EFFECT, subject(late)));
       }
     }

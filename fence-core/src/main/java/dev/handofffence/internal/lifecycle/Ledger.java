@@ -123,7 +123,7 @@ final class Ledger {
               request.report(),
               request.permit(),
               request.isRuledOut() || isReversed,
-              first(answers)));
+              answers.isEmpty() ? null : answers.get(0).report()));
     }
   }
 
@@ -188,17 +188,21 @@ final class Ledger {
   }
 
   /** Returns the operation with which the provider has answered a request. */
-  Operation operationOf(Request answered) {
-    return only(operations, operation -> operation.attempts().contains(answered)).get(0);
+  Operation operationOf(Fact answer) {
+    return only(operations, operation -> operation.hasAnswer(answer)).get(0);
   }
 
   boolean mayHaveEffect(Request request) {
-    if (!request.isAnswered()) {
-      Request answer = request.answeredBy();
-      return !request.isRuledOut() && (answer == null || mayHaveEffect(answer));
+    if (request.isAnswered()) {
+      return mayShowEffect(request.report());
     }
-    Operation operation = operationOf(request);
-    return operation.hasSuccess() || (operation.isOpen() && request.report().is(Kind.ACCEPTED));
+    Fact answer = request.laterAnswer();
+    return !request.isRuledOut() && (answer == null || mayShowEffect(answer));
+  }
+
+  private boolean mayShowEffect(Fact answer) {
+    Operation operation = operationOf(answer);
+    return operation.hasSuccess() || (operation.isOpen() && answer.is(Kind.ACCEPTED));
   }
 
   /** Whether an attempt that has not reported yet can have called the provider. */
@@ -589,7 +593,7 @@ final class Ledger {
   private Optional<Fact> rejectionOf(Request answered) {
     return answered.report().isRejection()
         ? Optional.of(answered.report())
-        : operationOf(answered).rejections().stream().min(comparingInt(Fact::revision));
+        : operationOf(answered.report()).rejections().stream().min(comparingInt(Fact::revision));
   }
 
   private static Rejection rejection(int generation, Fact fact) {
@@ -650,7 +654,8 @@ final class Ledger {
     return attempts()
         .filter(attempt -> attempt.generation() > 0 && mayHaveEffect(attempt))
         .max(
-            comparing((Request each) -> each.isAnswered() && operationOf(each).hasSuccess())
+            comparing(
+                    (Request each) -> each.isAnswered() && operationOf(each.report()).hasSuccess())
                 .thenComparingInt(Request::generation))
         .map(Request::permit);
   }

@@ -91,6 +91,11 @@ record Operation(
         && (reference != null || successes.equals(other.successes));
   }
 
+  /** Whether the given report is that of one of the operation's attempts. */
+  boolean hasAnswer(Fact report) {
+    return attempts.stream().anyMatch(attempt -> attempt.report().equals(report));
+  }
+
   boolean hasSuccess() {
     return !successes.isEmpty();
   }

@@ -11,11 +11,11 @@ import org.jspecify.annotations.Nullable;
  * @param permit null for a loss, and for an attempt whose permit the store does not have
  * @param isRuledOut whether a later lookup at the request's destination has ruled out an effect, or
  *     the only operation that it can have created was reversed
- * @param answeredBy a later attempt with the same live key that got an answer. If this request had
+ * @param laterAnswer the answer to a later attempt with the same live key. If this request had
  *     created an operation, the provider would have answered with that operation.
  */
 record Request(
-    Fact report, @Nullable Permit permit, boolean isRuledOut, @Nullable Request answeredBy) {
+    Fact report, @Nullable Permit permit, boolean isRuledOut, @Nullable Fact laterAnswer) {
 
   Declaration declared() {
     return report.declared();
@@ -62,7 +62,7 @@ record Request(
 
   /** Whether the request may have created an operation that nobody has seen. */
   boolean isOpen() {
-    return !isAnswered() && !isRuledOut && answeredBy == null;
+    return !isAnswered() && !isRuledOut && laterAnswer == null;
   }
 
   /** An attempt that names a reference has created no other operation. Null stands for any. */

@@ -1,8 +1,11 @@
 package dev.handofffence.internal.lifecycle;
 
 import static dev.handofffence.internal.lifecycle.Fact.Kind.ABSENT;
+import static dev.handofffence.internal.lifecycle.Fact.Kind.ACCEPTED;
 import static dev.handofffence.internal.lifecycle.Fact.Kind.APPLIED;
+import static dev.handofffence.internal.lifecycle.Fact.Kind.NOT_FOUND;
 import static dev.handofffence.internal.lifecycle.Fact.Kind.REJECTED;
+import static dev.handofffence.internal.lifecycle.Fact.Kind.REVERSED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Effect;
@@ -14,6 +17,7 @@ import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -109,6 +113,22 @@ class TransitionPropertiesTest {
         });
   }
 
+  @Test
+  void successOfAnotherOperation_isNeverLost() {
+    afterEveryStep(
+        run -> {
+          MemoryJob reversed = run.job.apply(webhook(REVERSED, run.operation()));
+          for (MemoryJob job : List.of(run.job, reversed)) {
+            assertThat(job.apply(webhook(APPLIED, "other")).row().effect).isNotEqualTo(Effect.NO);
+          }
+        });
+  }
+
+  private static Cause webhook(Fact.Kind kind, String reference) {
+    String code = kind == REVERSED ? "returned" : null;
+    return new Cause.Reported(Fact.reported(kind, Fact.Source.APPLICATION, reference, code, null));
+  }
+
   private static void afterEveryStep(Consumer<Run> property) {
     Set<WorkState> reached = EnumSet.of(WorkState.PENDING); // stored as suspended
     for (int seed = 0; seed < SEQUENCES; seed++) {
@@ -169,7 +189,7 @@ class TransitionPropertiesTest {
       } else if (!running.isEmpty() && oneIn(3)) {
         return endAttempt();
       }
-      return switch (random.nextInt(12)) {
+      return switch (random.nextInt(14)) {
         case 0 -> report(new Cause.Reported(evidence(Fact.Source.APPLICATION)));
         case 1 -> command(new Cause.Resolved(evidence(Fact.Source.RECONCILER)));
         case 2 -> command(new Cause.Resolved(evidence(Fact.Source.OPERATOR)));
@@ -177,8 +197,24 @@ class TransitionPropertiesTest {
         case 4, 5 -> command(new Cause.Retry());
         case 6 -> command(new Cause.Reschedule(job.job().now().plus(Duration.ofHours(10))));
         case 7, 8, 9 -> become("a lease later, review", job.expireLease());
+        case 10 -> report(webhook(REVERSED, operation()));
+        case 11 -> lookUp();
         default -> changeSurroundings();
       };
+    }
+
+    /** Lets a lookup find nothing, or an operation that is still processing. */
+    private String lookUp() {
+      String reference = oneIn(2) ? operation() : null;
+      Fact.Kind kind = reference == null ? NOT_FOUND : ACCEPTED;
+      Fact fact =
+          Fact.reported(kind, Fact.Source.RECONCILER, reference, null, null)
+              .foundBy(job.job().ledger().present());
+      if (reference == null) {
+        return command(new Cause.Resolved(fact));
+      }
+      Cause found = new Cause.Found(List.of(fact), Map.of(reference, Duration.ofHours(1)));
+      return become("lookup finds " + reference + " processing", job.apply(found));
     }
 
     private String changeSurroundings() {
