@@ -535,8 +535,22 @@ record WorkHistory(UUID id, List<Fact> facts) {
             contract ->
                 senders().allMatch(sender -> sender.safety().equals("manual_resolution"))
                     || suspendedBefore(reconciliation.at())
-                        .map(since -> since.plus(contract.reconciliationDelay()))
+                        .map(since -> earliestLookup(since, contract))
                         .anyMatch(reconciliation.at()::isBefore));
+  }
+
+  /** If a loss is the only doubt, the wait begins when its failover is detected. */
+  private Instant earliestLookup(Instant suspendedAt, Contract contract) {
+    boolean isOnlyLoss =
+        events("failover").anyMatch(loss -> loss.at().isBefore(suspendedAt))
+            && all(Permit.class)
+                .filter(permit -> permit.at().isBefore(suspendedAt))
+                .allMatch(permit -> permit.is("no_effect") && permit.isSettledBefore(suspendedAt));
+    return all(Fact.Failover.class)
+        .filter(failover -> isOnlyLoss && failover.at().isBefore(suspendedAt))
+        .map(failover -> failover.at().plus(contract.lease()))
+        .max(Comparator.naturalOrder())
+        .orElse(suspendedAt.plus(contract.reconciliationDelay()));
   }
 
   /** Returns when the job was last suspended before the given time. */

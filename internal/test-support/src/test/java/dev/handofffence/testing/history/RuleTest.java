@@ -39,6 +39,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -305,6 +306,25 @@ class RuleTest {
 
   private static Event suspended(int millis) {
     return new Event(at(millis), "suspended", 1, null, null);
+  }
+
+  @Test
+  void lookupAfterALoss_waitsOneLeaseFromTheFailover() {
+    assertThat(earlyLookupsAfterALoss(ready("provider_keyed"), 599)).isNotEmpty();
+    assertThat(earlyLookupsAfterALoss(ready("provider_keyed"), 600)).isEmpty();
+  }
+
+  @Test
+  void loss_doesNotShortenTheWaitForAnUnansweredAttempt() {
+    assertThat(earlyLookupsAfterALoss(ambiguous("provider_keyed"), 799)).isNotEmpty();
+    assertThat(earlyLookupsAfterALoss(ambiguous("provider_keyed"), 800)).isEmpty();
+  }
+
+  private static List<Fact> earlyLookupsAfterALoss(HistoryBuilder job, int lookupMillis) {
+    Event loss = new Event(at(299), "failover", 0, null, null);
+    Fact lookup = new Reconciliation(at(lookupMillis));
+    return Rule.RECONCILER_WAITS.violations(
+        job.and(new Fact.Failover(at(100)), loss, suspended(300), lookup).history());
   }
 
   @ParameterizedTest
