@@ -1,0 +1,65 @@
+package dev.handofffence.telemetry;
+
+import dev.handofffence.worker.Worker;
+import dev.handofffence.worker.WorkerHealth;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * The gauges of a process's workers. They report the worst worker, so that a healthy one hides no
+ * other. The caller synchronizes {@link #add} and {@link #close}.
+ */
+final class WorkerGauges implements AutoCloseable {
+
+  private final MeterRegistry registry;
+  private final List<Gauge> gauges = new ArrayList<>();
+  private volatile List<Worker> workers = List.of();
+
+  WorkerGauges(MeterRegistry registry) {
+    this.registry = registry;
+  }
+
+  /** Adds a worker, which takes the place of those that have stopped. */
+  void add(Worker worker) {
+    Stream<Worker> others =
+        workers.stream().filter(each -> each.health().state() != WorkerHealth.State.STOPPED);
+    workers = Stream.concat(others, Stream.of(worker)).distinct().toList();
+    if (gauges.isEmpty()) {
+      register(
+          WorkMetrics.HEALTHY,
+          "1 if the worker is healthy, otherwise 0",
+          () -> health().allMatch(WorkerHealth::isHealthy) ? 1 : 0);
+      register(
+          WorkMetrics.STUCK,
+          "Attempts that are still running after their lease has ended",
+          () -> health().mapToInt(WorkerHealth::stuck).sum());
+      register(
+          WorkMetrics.UTILIZATION,
+          "Fraction of the worker's slots in use",
+          () -> health().mapToDouble(WorkerGauges::utilization).max().orElse(0));
+    }
+  }
+
+  private void register(String name, String description, Supplier<Number> value) {
+    gauges.add(
+        ExclusiveGauge.register(Gauge.builder(name, value).description(description), registry));
+  }
+
+  private Stream<WorkerHealth> health() {
+    return workers.stream().map(Worker::health);
+  }
+
+  private static double utilization(WorkerHealth health) {
+    return health.concurrency() == 0 ? 0 : (double) health.running() / health.concurrency();
+  }
+
+  @Override
+  public void close() {
+    gauges.forEach(registry::remove);
+    gauges.clear();
+  }
+}
