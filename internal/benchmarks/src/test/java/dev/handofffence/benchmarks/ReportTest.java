@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -107,6 +108,32 @@ class ReportTest {
     assertThat(Summary.SECTION.read(Files.readString(DOCS.resolve("performance.md"))))
         .isEqualToIgnoringNewLines(
             Summary.markdown(Files.readString(DOCS.resolve("benchmarks.md"))));
+  }
+
+  @Test
+  void servers_haveTheirOwnMediansOnBothPages(@TempDir Path directory) throws IOException {
+    Path details = Files.copy(DOCS.resolve("benchmarks.md"), directory.resolve("benchmarks.md"));
+    Path scaling = Files.copy(DOCS.resolve("scaling.md"), directory.resolve("scaling.md"));
+    assertThat(ManyServers.SECTION.read(Files.readString(scaling)))
+        .isEqualTo(ManyServers.SECTION.read(Files.readString(details)));
+
+    ManyServers.write(
+        details,
+        ManyServers.table(
+            List.of(
+                new ManyServers.Result(List.of(1.0)),
+                new ManyServers.Result(List.of(3.0)),
+                new ManyServers.Result(List.of(2.0, 4.0)),
+                new ManyServers.Result(List.of(1.0, 2.0, 3.0)))));
+
+    for (Path page : List.of(details, scaling)) {
+      assertThat(page)
+          .content()
+          .contains(
+              "| 1 | 6 | 2.00 | | | 0.30 |",
+              "| 2 | 3 | 2.00 | 4.00 | | 0.30 |",
+              "| 3 | 2 | 1.00 | 2.00 | 3.00 | 0.15 |");
+    }
   }
 
   @Test
