@@ -7,11 +7,14 @@ import java.util.concurrent.locks.LockSupport;
 final class Eventually {
 
   private static final long TIMEOUT_NANOS = Duration.ofMinutes(5).toNanos();
-  private static final long INTERVAL_NANOS = Duration.ofMillis(20).toNanos();
 
   private Eventually() {}
 
   static void that(Runnable assertion) {
+    that(Duration.ofMillis(20), assertion);
+  }
+
+  static void that(Duration interval, Runnable assertion) {
     long deadline = System.nanoTime() + TIMEOUT_NANOS;
     while (true) {
       try {
@@ -21,7 +24,7 @@ final class Eventually {
         if (deadline - System.nanoTime() < 0) {
           throw e;
         }
-        LockSupport.parkNanos(INTERVAL_NANOS);
+        LockSupport.parkNanos(interval.toNanos());
       }
     }
   }
