@@ -222,6 +222,32 @@ class StripeSandboxCheck {
 
   @Test
   void returnedDebit_isReversed() throws Exception {
+    attempt(DEBIT, saveDisputedAccount());
+    assertJob(DEBIT, PENDING, UNKNOWN);
+    deliver("payment_intent.succeeded", reference(DEBIT));
+    assertChargedOnce(DEBIT);
+    deliver("charge.dispute.created", reference(DEBIT));
+    assertJob(DEBIT, SUCCEEDED, NO);
+  }
+
+  /** Stripe documents that a dispute revokes the mandate, and this test account causes one. */
+  @Test
+  void debitAfterAReturn_failsWithoutEffect() throws Exception {
+    String method = saveDisputedAccount();
+    attempt(DEBIT, method);
+    awaitEvent("charge.dispute.closed", reference(DEBIT));
+
+    Work<String, String> next = worker.run(DEBIT.request(customer + "-next", method));
+
+    assertThat(next)
+        .as("after %s", exchanges)
+        .extracting(Work::state, Work::effect)
+        .containsExactly(FAILED, NO);
+    assertThat(stripe.paymentIntents().retrieve(next.reference().orElseThrow()).getStatus())
+        .isEqualTo("requires_confirmation");
+  }
+
+  private String saveDisputedAccount() throws StripeException {
     var mandate =
         SetupIntentCreateParams.builder()
             .setCustomer(customer)
@@ -229,12 +255,7 @@ class StripeSandboxCheck {
             .addPaymentMethodType("us_bank_account")
             .putExtraParam("mandate_data", Map.of("customer_acceptance", Map.of("type", "offline")))
             .setConfirm(true);
-    attempt(DEBIT, stripe.setupIntents().create(mandate.build()).getPaymentMethod());
-    assertJob(DEBIT, PENDING, UNKNOWN);
-    deliver("payment_intent.succeeded", reference(DEBIT));
-    assertChargedOnce(DEBIT);
-    deliver("charge.dispute.created", reference(DEBIT));
-    assertJob(DEBIT, SUCCEEDED, NO);
+    return stripe.setupIntents().create(mandate.build()).getPaymentMethod();
   }
 
   private PaymentIntentCreateParams.Builder params(String method) {

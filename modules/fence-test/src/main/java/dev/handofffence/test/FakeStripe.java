@@ -4,6 +4,7 @@ import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,6 +87,17 @@ public sealed interface FakeStripe extends AutoCloseable permits DefaultFakeStri
   /** Processes the next new request, but returns HTTP 500 for it and for its repetitions. */
   void failNextAfterProcessing();
 
+  /**
+   * Starts or ends an incident in which Stripe <a
+   * href="https://docs.stripe.com/error-low-level#server-errors">stores HTTP 500</a> as the
+   * response for an idempotency key. An affected request has no effect. Its repetitions get the
+   * same error even after the incident, until you call {@link #forgetKeys}.
+   *
+   * @param affects tests the form parameters of each new POST request, such as {@code customer}.
+   *     Pass {@code params -> false} to end the incident.
+   */
+  void storeServerErrors(Predicate<Map<String, String>> affects);
+
   /** Handles the next POST request, but closes the connection instead of responding. */
   void dropNextResponse();
 
@@ -136,6 +148,11 @@ public sealed interface FakeStripe extends AutoCloseable permits DefaultFakeStri
   /**
    * Takes back a payment with a lost dispute: a chargeback, or the return of a bank debit. As at
    * Stripe, the payment stays {@code succeeded}.
+   *
+   * <p>The return of a debit also <a
+   * href="https://docs.stripe.com/payments/ach-direct-debit/accept-a-payment#resolving-disputes">revokes
+   * its mandate</a>. That customer's later debits are refused with HTTP 400 and stay in {@code
+   * requires_confirmation}, until one of them has {@code mandate_data}.
    *
    * @param id the ID of the payment
    * @param reason for example {@code insufficient_funds}
