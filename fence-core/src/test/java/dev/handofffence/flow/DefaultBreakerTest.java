@@ -55,6 +55,24 @@ class DefaultBreakerTest {
     assertThat(flow.run(contract, OK)).hasSize(furtherCalls);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "PROVIDER_KEYED, true, 0",
+    "IDEMPOTENT, true, 0",
+    "RECONCILE_BEFORE_RETRY, false, 0",
+    "PROVIDER_KEYED, false, 2"
+  })
+  void fiveErrorsThatNoRetryResolves_stopEvenRequestsWithKeysOfAProvider(
+      ProviderSafety safety, boolean hasProvider, int furtherCalls) {
+    var plain = Store.testContract(safety, Store.LONG_BACKOFF);
+    var contract = hasProvider ? plain.provider(Provider.named("stores-" + safety)) : plain;
+    flow.enqueue(contract, 5, "a");
+    assertThat(flow.run(contract, WorkExit.reconcile("http_500"))).hasSize(5);
+    flow.enqueue(contract, 2, "a");
+
+    assertThat(flow.run(contract, OK)).hasSize(furtherCalls);
+  }
+
   @Test
   void failuresOfOneScope_doNotStopAnother_whichNeedsNoRow() {
     var contract = manual();
