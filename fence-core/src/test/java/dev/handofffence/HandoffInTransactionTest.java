@@ -71,6 +71,7 @@ class HandoffInTransactionTest {
     attempt(this::debit, this::pay);
 
     assertUnpaid(WorkState.FAILED, 0, "denied");
+    assertThat(errors).isEmpty();
   }
 
   @Test
@@ -247,6 +248,16 @@ class HandoffInTransactionTest {
 
     assertThat(errors.get(0)).hasMessageContaining("DUR101");
     assertOnlyTheRetryPays(0, "handoff_failed");
+  }
+
+  @Test
+  void fenceOnAThreadWithoutTheJob_sendsNothingAndReportsTheMistake() {
+    attempt(
+        fence -> dsl.transactionAsync(cfg -> debit(fence, cfg)).toCompletableFuture().join(),
+        this::pay);
+
+    assertThat(errors).singleElement().asString().contains("DUR120", "carryTo");
+    assertOnlyTheRetryPays(0, "DUR120");
   }
 
   @Test
