@@ -11,6 +11,8 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests when a provider counts as restricted, which turns off prefetching and outcome batching. */
 class FlowWaitsTest {
@@ -62,13 +64,13 @@ class FlowWaitsTest {
     assertThat(waits.release(partition, claim)).isTrue();
   }
 
-  @Test
-  void openCircuitOfOneScope_doesNotRestrictTheOthers() {
+  @ParameterizedTest
+  @ValueSource(strings = {"circuit_open", "throttled"})
+  void waitOfOneScope_doesNotRestrictTheOthers(String reason) {
     waits.recordProvider(CHARGE, LIMITED, 0);
     waits.recordUnrestricted(CHARGE, 2 * SECOND);
 
-    waits.recordProvider(
-        CHARGE, new Allotment("bank", 0, "circuit_open", false, 30.0, true), 3 * SECOND);
+    waits.recordProvider(CHARGE, new Allotment("bank", 0, reason, false, 30.0, true), 3 * SECOND);
 
     assertThat(waits.isRestricted(CHARGE)).isFalse();
   }
