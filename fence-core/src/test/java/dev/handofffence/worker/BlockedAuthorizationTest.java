@@ -3,6 +3,8 @@ package dev.handofffence.worker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
+import dev.handofffence.Limit;
+import dev.handofffence.Provider;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
@@ -16,6 +18,7 @@ import dev.handofffence.operator.WorkView;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -38,6 +41,7 @@ class BlockedAuthorizationTest {
   private final WorkContract<String, String> payout = manual();
   private final WorkContract<String, String> refund = manual();
   private final List<String> sent = new CopyOnWriteArrayList<>();
+  private final AtomicInteger blockedHandoffs = new AtomicInteger();
   private CallerSession longImport;
 
   @BeforeEach
@@ -79,6 +83,78 @@ class BlockedAuthorizationTest {
     }
     assertThat(sent).doesNotHaveDuplicates();
     assertThat(store.operator().list(WorkFilter.all(), 700)).allMatch(job -> job.attempt() == 1);
+  }
+
+  /** The timeouts are those that {@code fence init} gives the runtime role. */
+  @ParameterizedTest
+  @CsvSource({"10, 32, 0, true", "30, 8, 0, false", "10, 32, 3, true"})
+  @Tag("slow")
+  void blockedScope_isRecognizedByItsOwnHandoffs(
+      int poolSize, int concurrency, int providerLimit, boolean isStaggered) throws SQLException {
+    assertOtherScopeGoesFirst("2s", "10s", poolSize, concurrency, providerLimit, isStaggered);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2s, 10s, 10, 2", "500ms, 10s, 20, 32", "1h, 500ms, 6, 32", "1h, 2h, 30, 8"})
+  @Tag("nightly")
+  void blockedScope_isRecognizedWithOtherTimeoutsAndSizes(
+      String lockTimeout, String statementTimeout, int poolSize, int concurrency)
+      throws SQLException {
+    assertOtherScopeGoesFirst(lockTimeout, statementTimeout, poolSize, concurrency, 0, false);
+  }
+
+  /** If the blocked scope kept its turn, it would start a handoff for each job of the other. */
+  private void assertOtherScopeGoesFirst(
+      String lockTimeout,
+      String statementTimeout,
+      int poolSize,
+      int concurrency,
+      int providerLimit,
+      boolean isStaggered)
+      throws SQLException {
+    pool.setMaximumPoolSize(poolSize);
+    pool.setConnectionInitSql(
+        "SET lock_timeout = '%s'; SET statement_timeout = '%s'"
+            .formatted(lockTimeout, statementTimeout));
+    var contract =
+        providerLimit == 0
+            ? payout
+            : payout.provider(Provider.named("bank").limit(Limit.concurrency(providerLimit)));
+    try (Worker worker =
+        store.builder(pool).concurrency(concurrency).register(definition(contract)).start()) {
+      for (int i = 1; isStaggered && i <= 2; i++) {
+        int started = i;
+        store.queue().scope("a").enqueueAndCommit(contract.request("early" + i, "locked"));
+        WorkerFixture.until(() -> blockedHandoffs.get() >= started);
+      }
+      enqueue(contract, "a", "locked", 200);
+      Waits.untilWaiting(store.database, 2);
+      int before = blockedHandoffs.get();
+      enqueue(contract, "b", "free", 100);
+
+      WorkerFixture.until(() -> sent.size() == 100 || blockedHandoffs.get() - before > 60);
+
+      int sentWhileLocked = sent.size();
+      longImport.commit();
+      assertThat(sentWhileLocked).isEqualTo(100);
+      assertThat(WorkerFixture.closesCleanly(worker)).isTrue();
+    }
+    assertThat(sent).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void concurrencyOfTwo_runsOtherJobsBesideABlockedOne() throws SQLException {
+    enqueue(payout, "a", "locked", 1);
+    try (Worker worker = worker().concurrency(2).start()) {
+      Waits.untilWaiting(store.database, 1);
+      enqueue(payout, "b", "free", 20);
+
+      WorkerFixture.until(() -> sent.size() == 20);
+
+      longImport.commit();
+      assertThat(WorkerFixture.closesCleanly(worker)).isTrue();
+    }
+    assertThat(blockedHandoffs).hasValue(1);
   }
 
   @Test
@@ -131,9 +207,11 @@ class BlockedAuthorizationTest {
   private WorkDefinition<String, String> definition(WorkContract<String, String> contract) {
     return WorkDefinition.of(contract)
         .authorize(
-            (tx, work) ->
-                tx.fetch("SELECT id FROM merchant WHERE id = ? FOR SHARE", work.payload())
-                    .isNotEmpty())
+            (tx, work) -> {
+              blockedHandoffs.addAndGet(work.payload().equals("locked") ? 1 : 0);
+              return tx.fetch("SELECT id FROM merchant WHERE id = ? FOR SHARE", work.payload())
+                  .isNotEmpty();
+            })
         .send(
             work -> {
               sent.add(work.key());
