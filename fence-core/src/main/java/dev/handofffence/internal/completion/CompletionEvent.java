@@ -59,6 +59,11 @@ public record CompletionEvent(
     default boolean needsReview() {
       return false;
     }
+
+    /** Whether the event's previous claim has led to neither a commit nor an error. */
+    default boolean followsUnfinishedCall() {
+      return false;
+    }
   }
 
   /** Creates the event of a job whose first claim has just succeeded, without reading the job. */
@@ -112,6 +117,10 @@ public record CompletionEvent(
 
   public boolean needsReview() {
     return job != null && job.needsReview();
+  }
+
+  public boolean followsUnfinishedCall() {
+    return job != null && job.followsUnfinishedCall();
   }
 
   /** Returns this event for another turn in the queue. */

@@ -48,6 +48,20 @@ final class CallReporter {
     call.runWithMdc(task::run);
   }
 
+  /** Logs every such call before it starts, because it may be the one that kills the process. */
+  void recovers() {
+    LOG.warn(
+        "Job {} ({}): {} call {} follows one that reported no result, as after a crash",
+        call.workId(),
+        call.contract(),
+        label(),
+        call.attempt());
+  }
+
+  private String label() {
+    return source.name().toLowerCase(Locale.ROOT);
+  }
+
   void failed(Throwable thrown) {
     if (hasFailed.compareAndSet(false, true)) {
       withMdc(() -> report(config.redact(thrown)));
@@ -55,7 +69,7 @@ final class CallReporter {
   }
 
   private void report(ApplicationError error) {
-    String label = source.name().toLowerCase(Locale.ROOT);
+    String label = label();
     String message =
         "Job %s (%s): %s call %d failed and will be retried: %s"
             .formatted(call.workId(), call.contract(), label, call.attempt(), error.summary());

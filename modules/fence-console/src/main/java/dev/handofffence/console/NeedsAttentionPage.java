@@ -56,7 +56,7 @@ final class NeedsAttentionPage {
         needingAttention(counts).filter(count -> count.status() == DisplayStatus.NEEDS_ATTENTION));
     addJobs(
         "Making no progress",
-        "The deployed release cannot run these jobs, they have been repeating for over a day, or no worker has recovered their expired lease.",
+        "The deployed release cannot run these jobs, they have lost five leases or been repeating for over a day, or no worker has recovered their expired lease.",
         needingAttention(counts)
             .filter(
                 count ->
