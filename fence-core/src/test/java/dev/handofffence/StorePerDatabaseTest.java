@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Tests an application that has several databases with one store each, as described in
- * docs/scaling.md.
+ * docs/multi-tenancy.md.
  */
 class StorePerDatabaseTest {
 
@@ -47,6 +47,15 @@ class StorePerDatabaseTest {
 
     assertThat(east.queue.find(CHARGE, "order-1")).isEmpty();
     assertThat(west.queue.find(CHARGE, "order-1")).isEmpty();
+  }
+
+  @Test
+  void findInATransactionOfAnotherDatabase_isRejectedInsteadOfEmpty() {
+    west.placeOrder(west.queue, "order-1");
+
+    assertThatExceptionOfType(FenceException.class)
+        .isThrownBy(() -> east.db.transaction(tx -> west.queue.in(tx).find(CHARGE, "order-1")))
+        .withMessageContaining("DUR115");
   }
 
   private static final class Shard implements AutoCloseable {

@@ -20,7 +20,7 @@ final class SetupException extends IllegalStateException {
   }
 
   /** The message includes the fix, because a failed test shows only the exception. */
-  private SetupException(String problem, String fix, @Nullable Throwable cause) {
+  SetupException(String problem, String fix, @Nullable Throwable cause) {
     super(problem + " " + fix, cause);
     this.problem = problem;
     this.fix = fix;

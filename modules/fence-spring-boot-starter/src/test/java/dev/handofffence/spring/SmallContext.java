@@ -2,6 +2,7 @@ package dev.handofffence.spring;
 
 import dev.handofffence.testing.PostgresServer;
 import java.util.Map;
+import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.springframework.boot.convert.ApplicationConversionService;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
@@ -35,10 +36,18 @@ final class SmallContext {
 
   static AnnotationConfigApplicationContext start(
       TestDatabase database, Map<String, Object> settings, Class<?>... beans) {
+    return start(
+        context -> context.registerBean(TestDatabase.class, () -> database), settings, beans);
+  }
+
+  static AnnotationConfigApplicationContext start(
+      Consumer<AnnotationConfigApplicationContext> setup,
+      Map<String, Object> settings,
+      Class<?>... beans) {
     AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
     context.getEnvironment().getPropertySources().addFirst(new MapPropertySource("test", settings));
     context.getBeanFactory().setConversionService(new ApplicationConversionService());
-    context.registerBean(TestDatabase.class, () -> database);
+    setup.accept(context);
     for (Class<?> bean : beans) {
       context.register(bean);
     }

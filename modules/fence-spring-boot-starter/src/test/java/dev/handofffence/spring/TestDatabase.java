@@ -38,6 +38,14 @@ record TestDatabase(String name) {
                 }));
   }
 
+  /** Like {@link #deployed}, whose databases are copies, but with a store ID of its own. */
+  static TestDatabase separateStore() {
+    TestDatabase database = deployed();
+    database.execute(
+        "set session_replication_role = replica; update durable.store set store_id = gen_random_uuid()");
+    return database;
+  }
+
   private static TestDatabase ownedByApplication(String name) {
     TestDatabase database = new TestDatabase(name);
     database.createRole(USERNAME);

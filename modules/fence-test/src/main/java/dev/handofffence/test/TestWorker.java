@@ -37,8 +37,9 @@ public interface TestWorker {
   /**
    * Creates a worker for an existing queue, such as a Spring bean.
    *
-   * @param queue the queue under test
-   * @param owner connects as the owner of the library's schema
+   * @param queue the queue under test, whose {@link dev.handofffence.ScopeBinder} the worker uses.
+   *     {@link #run} and {@link #verifyFailureModes} enqueue in its scope.
+   * @param owner connects to the queue's store, as the owner of the library's schema
    * @return a worker with no definitions
    */
   static TestWorker on(WorkQueue queue, DataSource owner) {
@@ -113,6 +114,9 @@ public interface TestWorker {
    * dev.handofffence.ProviderSafety}. It also reports an authorization that {@linkplain
    * #allowUnlockedReads reads without a lock} or {@linkplain #allowUnlockedAuthorization takes no
    * lock}. As a side effect, it deletes all jobs from the queue.
+   *
+   * <p>One scenario disables the queue's scope, and enables it again when it ends. If the process
+   * is killed in between, the scope stays disabled (DUR107), and you need a new test database.
    *
    * <p>The report names each {@code ifThrown} mapping that no scenario reached. That alone does not
    * fail the test; if the test passes, the names are logged as a warning.

@@ -1,0 +1,75 @@
+package dev.handofffence.tenants;
+
+import com.stripe.param.PaymentIntentCreateParams;
+import dev.handofffence.Effect;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.stripe.StripeAccount;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.LockModeType;
+import jakarta.persistence.TypedQuery;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.security.access.prepost.PreAuthorize;
+import org.springframework.stereotype.Service;
+import org.springframework.transaction.annotation.Transactional;
+
+/** Takes and books orders. Only the checkout mentions a tenant. */
+@Service
+public class Sales {
+
+  public record Charge(String customer, String method, long cents) {}
+
+  public static final WorkContract<Charge, String> CHARGE =
+      StripeAccount.contract("charge", Charge.class);
+
+  private final EntityManager entities;
+  private final WorkQueue queue;
+
+  Sales(EntityManager entities, WorkQueue queue) {
+    this.entities = entities;
+    this.queue = queue;
+  }
+
+  @Transactional
+  public void checkout(Sale sale, Charge charge) {
+    entities.persist(sale);
+    queue.scope(CurrentTenant.NAME.get()).enqueue(CHARGE.request(sale.id, charge));
+  }
+
+  @PreAuthorize("hasRole('JOBS')")
+  public boolean mayCharge(String id) {
+    return byId(id).setLockMode(LockModeType.PESSIMISTIC_READ).getResultList().stream()
+        .anyMatch(sale -> !sale.blocked);
+  }
+
+  @PreAuthorize("hasRole('JOBS')")
+  public void recordPayment(String id, Effect effect) {
+    byId(id).getSingleResult().paid = effect.name(); // throws if the tenant has no such sale
+  }
+
+  private TypedQuery<Sale> byId(String id) {
+    return entities.createQuery("from Sale where id = :id", Sale.class).setParameter("id", id);
+  }
+
+  /** The job. */
+  @Configuration
+  public static class Jobs {
+
+    @Bean
+    WorkDefinition<Charge, String> charge(StripeAccount stripe, Sales sales) {
+      return WorkDefinition.of(Sales.CHARGE)
+          .authorize((tx, work) -> sales.mayCharge(work.key()))
+          .sendWith(
+              stripe.payment(
+                  (Charge charge) ->
+                      PaymentIntentCreateParams.builder()
+                          .setCustomer(charge.customer())
+                          .setPaymentMethod(charge.method())
+                          .setAmount(charge.cents())
+                          .setCurrency("usd")))
+          .onCompletion((tx, work) -> sales.recordPayment(work.key(), work.effect()));
+    }
+  }
+}
