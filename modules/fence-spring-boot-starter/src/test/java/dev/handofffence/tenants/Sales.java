@@ -1,16 +1,12 @@
 package dev.handofffence.tenants;
 
-import com.stripe.param.PaymentIntentCreateParams;
 import dev.handofffence.Effect;
 import dev.handofffence.WorkContract;
-import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.stripe.StripeAccount;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.LockModeType;
 import jakarta.persistence.TypedQuery;
-import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Configuration;
 import org.springframework.security.access.prepost.PreAuthorize;
 import org.springframework.stereotype.Service;
 import org.springframework.transaction.annotation.Transactional;
@@ -51,25 +47,5 @@ public class Sales {
 
   private TypedQuery<Sale> byId(String id) {
     return entities.createQuery("from Sale where id = :id", Sale.class).setParameter("id", id);
-  }
-
-  /** The job. */
-  @Configuration
-  public static class Jobs {
-
-    @Bean
-    WorkDefinition<Charge, String> charge(StripeAccount stripe, Sales sales) {
-      return WorkDefinition.of(Sales.CHARGE)
-          .authorize((tx, work) -> sales.mayCharge(work.key()))
-          .sendWith(
-              stripe.payment(
-                  (Charge charge) ->
-                      PaymentIntentCreateParams.builder()
-                          .setCustomer(charge.customer())
-                          .setPaymentMethod(charge.method())
-                          .setAmount(charge.cents())
-                          .setCurrency("usd")))
-          .onCompletion((tx, work) -> sales.recordPayment(work.key(), work.effect()));
-    }
   }
 }

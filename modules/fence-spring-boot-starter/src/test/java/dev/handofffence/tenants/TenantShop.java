@@ -7,5 +7,5 @@ import org.springframework.security.config.annotation.method.configuration.Enabl
 /** The application, to which each test adds a directory, a binder and its databases. */
 @EnableAutoConfiguration
 @EnableMethodSecurity
-@Import(Sales.class)
+@Import({Sales.class, SalesJobs.class})
 public class TenantShop {}
