@@ -36,16 +36,19 @@ public class Sales {
 
   @PreAuthorize("hasRole('JOBS')")
   public boolean mayCharge(String id) {
-    return byId(id).setLockMode(LockModeType.PESSIMISTIC_READ).getResultList().stream()
-        .anyMatch(sale -> !sale.blocked);
+    // The query decides, because a lock does not reload an entity.
+    return !sales("id = :id and not blocked", id)
+        .setLockMode(LockModeType.PESSIMISTIC_READ)
+        .getResultList()
+        .isEmpty();
   }
 
   @PreAuthorize("hasRole('JOBS')")
   public void recordPayment(String id, Effect effect) {
-    byId(id).getSingleResult().paid = effect.name(); // throws if the tenant has no such sale
+    sales("id = :id", id).getSingleResult().paid = effect.name(); // throws for another tenant's ID
   }
 
-  private TypedQuery<Sale> byId(String id) {
-    return entities.createQuery("from Sale where id = :id", Sale.class).setParameter("id", id);
+  private TypedQuery<Sale> sales(String condition, String id) {
+    return entities.createQuery("from Sale where " + condition, Sale.class).setParameter("id", id);
   }
 }
