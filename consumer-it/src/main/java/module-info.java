@@ -3,14 +3,14 @@ import org.jspecify.annotations.NullMarked;
 /** An example shop that depends only on the published artifacts. */
 @NullMarked
 module dev.handofffence.shop {
-  requires com.fasterxml.jackson.databind;
   requires dev.handofffence;
   requires flyway.core;
+  requires tools.jackson.databind;
   requires static org.jspecify;
 
   // Jackson accesses payloads by reflection.
   opens dev.handofffence.shop to
-      com.fasterxml.jackson.databind;
+      tools.jackson.databind;
 
   // jOOQ instantiates records by reflection.
   opens dev.handofffence.shop.db.tables.records to

@@ -19,7 +19,7 @@ public interface PayloadCodec<T> {
    * @param value the payload or result
    * @return the bytes to store
    * @throws Exception if encoding fails. If the value is a payload, enqueueing fails with DUR100.
-   *     If it is the result of an attempt, the job succeeds without a result
+   *     If it is a result, the job succeeds without it (DUR133)
    */
   byte[] encode(T value) throws Exception;
 

@@ -27,9 +27,10 @@ record AttemptsSection(WorkDetails details, List<WorkError> errors, boolean show
             .map(this::attempt)
             .toList();
     return Html.of(
-        "{}{}{}",
+        "{}{}{}{}",
         Layout.section(
             "Attempts", attempts.isEmpty() ? Html.of("<p>No attempt is recorded.</p>") : attempts),
+        latestError(ErrorSource.RESULT, "The result was changed or dropped"),
         latestError(ErrorSource.CALLBACK, "Last callback error"),
         latestError(ErrorSource.RECONCILER, "Last reconciler error"));
   }

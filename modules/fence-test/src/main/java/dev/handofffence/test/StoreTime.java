@@ -1,7 +1,9 @@
 package dev.handofffence.test;
 
 import dev.handofffence.WorkContract;
+import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkView;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -128,6 +130,13 @@ final class StoreTime {
     } finally {
       StoreTimeSql.setScopes(tx, previousScopes);
     }
+  }
+
+  /** Returns the jobs whose result was changed or dropped. */
+  List<WorkView> jobsWithResultErrors() {
+    return owner.transactionResult(tx -> StoreTimeSql.jobsWithResultErrors(tx.dsl())).stream()
+        .flatMap(id -> operator().list(WorkFilter.byId(id), 1).stream())
+        .toList();
   }
 
   /** Deletes all jobs. */

@@ -65,7 +65,12 @@ public interface TestWorker {
    */
   <P, R> Work<P, R> run(WorkRequest<P, R> request);
 
-  /** Runs due jobs, reconcilers and completion callbacks until none remain. */
+  /**
+   * Runs due jobs, reconcilers and completion callbacks until none remain.
+   *
+   * @throws AssertionError once for each result that was changed or dropped, also if it came from a
+   *     reported outcome. The other methods that run jobs fail in the same way.
+   */
   void runDue();
 
   /**
