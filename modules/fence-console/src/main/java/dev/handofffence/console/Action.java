@@ -8,6 +8,7 @@ import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.CommandWarning;
 import dev.handofffence.operator.Consequence;
 import dev.handofffence.operator.DisplayStatus;
+import dev.handofffence.operator.Preview;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
@@ -79,9 +80,13 @@ enum Action {
     };
   }
 
-  /** Returns the warning that the user must accept. Each action on jobs can affect a payment. */
-  String warning() {
-    return warning.text();
+  /**
+   * Returns the plan that the user must accept. Each action on jobs can affect a payment. If it
+   * sends any, its button says so.
+   */
+  Plan plan(String name, Preview preview, Html details) {
+    return Plan.dangerous(name, warning.text(preview), details)
+        .sending(preview, this == RESCHEDULE ? " at the new time" : "");
   }
 
   /** Returns why the action would change nothing for a job. */
@@ -111,7 +116,8 @@ enum Action {
               ? "Records the effect without calling the provider. " + outcome
               : "Marks the job as succeeded without calling the provider.";
       case NOT_APPLIED ->
-          "Choose this only if no earlier call can still reach the provider. " + outcome;
+          "Choose this only if no earlier call can still reach the provider. "
+              + (consequence.isSent() ? "The job is sent again." : outcome);
       case REJECTED ->
           "Records a definitive rejection, such as a decline."
               + " With an operation ID, only that operation is ruled out.";

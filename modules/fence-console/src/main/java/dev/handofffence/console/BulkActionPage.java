@@ -127,7 +127,7 @@ final class BulkActionPage implements Submission {
             new JobsPreview(context, dryRun).render(),
             Layout.details(isSelection ? Html.EMPTY : criteria.describe(), input.describe(action)));
     return page.offer(
-        search(), Plan.dangerous(action.bulkLabel(), action.warning(), details).pin("jobs", jobs));
+        search(), action.plan(action.bulkLabel(), dryRun.preview(), details).pin("jobs", jobs));
   }
 
   @Override

@@ -59,8 +59,8 @@ record ConfirmationPage(PageContext context, Submission submission) {
             """,
             plan.danger()
                 .map(
-                    text ->
-                        Html.of("<p class=\"notice bad danger\" role=\"alert\">{}</p>\n", text)),
+                    warning ->
+                        Html.of("<p class=\"notice bad danger\" role=\"alert\">{}</p>\n", warning)),
             plan.details(),
             isDangerous ? " danger" : "",
             context.path(context.request().path()),
@@ -72,7 +72,7 @@ record ConfirmationPage(PageContext context, Submission submission) {
                     UNDERSTOOD)
                 : Html.EMPTY,
             isDangerous ? "danger" : "strong",
-            plan.name(),
+            plan.button(),
             context.link(back, "Go back without a change")));
   }
 

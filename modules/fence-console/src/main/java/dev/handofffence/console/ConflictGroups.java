@@ -7,7 +7,6 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -150,11 +149,9 @@ record ConflictGroups(PageContext context) implements Submission {
                     .toList()));
     return page.offer(
         "/attention",
-        new Plan(
-            "Acknowledge " + Labels.count(group.size(), "conflict", "conflicts"),
-            Optional.empty(),
-            details,
-            Map.of("until", group.get(0).recordedAt.toString(), "shown", digest(group))));
+        Plan.harmless("Acknowledge " + Labels.count(group.size(), "conflict", "conflicts"), details)
+            .pin("until", group.get(0).recordedAt.toString())
+            .pin("shown", digest(group)));
   }
 
   @Override

@@ -4,7 +4,6 @@ import dev.handofffence.WorkState;
 import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.LookupView;
-import dev.handofffence.operator.OutcomeView;
 import dev.handofffence.operator.WorkContent;
 import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkView;
@@ -57,9 +56,7 @@ record EffectSection(
   }
 
   private static Html lastLookup(LookupView lookup) {
-    return Layout.detail(
-        "Last lookup",
-        Html.of("{} at {}", lookup.result().description(), Labels.timestamp(lookup.endedAt())));
+    return Layout.detail("Last lookup", Labels.lookup(lookup));
   }
 
   private Optional<Html> result() {
@@ -73,8 +70,7 @@ record EffectSection(
   }
 
   private String describeEndWithoutEffect() {
-    return details.outcomes().stream()
-            .anyMatch(outcome -> outcome.kind() == OutcomeView.Kind.REVERSED)
+    return details.work().isReversed()
         ? "The provider has reversed the operation."
         : "The job finished without an effect.";
   }

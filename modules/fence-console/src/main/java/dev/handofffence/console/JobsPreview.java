@@ -27,11 +27,12 @@ record JobsPreview(PageContext context, CommandResult dryRun) {
             .flatMap(filter -> context.operator().list(filter, 1).stream())
             .toList();
     return Html.of(
-        "<h2>{}</h2>{}{}{}{}{}{}",
+        "<h2>{}</h2>{}{}{}{}{}{}{}",
         Labels.count(dryRun.changed(), "job would change", "jobs would change"),
         dryRun.preview().consequences().entrySet().stream().map(JobsPreview::consequence).toList(),
         safeRetries(shown),
         plannedLookups(shown),
+        Labels.providerKeys(dryRun.preview().providerKeys()),
         all.size() > MAX_ROWS ? groups() : Html.EMPTY,
         table(shown),
         BulkActionPage.refused(dryRun));
@@ -88,11 +89,12 @@ record JobsPreview(PageContext context, CommandResult dryRun) {
                         Labels.status(job),
                         Labels.effect(job.effect()),
                         Html.of(
-                            "{}{}",
+                            "{}{}{}",
                             Optional.ofNullable(descriptions.get(job.workId()))
                                 .map(
                                     text -> Html.of("<span class=\"description\">{}</span>", text)),
-                            Labels.outcomeCode(job))))
+                            Labels.outcomeCode(job),
+                            Labels.lastLookup(job))))
             .toList());
   }
 }

@@ -1,27 +1,48 @@
 package dev.handofffence.console;
 
+import dev.handofffence.operator.Preview;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
 /**
  * What an action is about to do.
  *
- * @param name the label of the button that confirms it
+ * @param name the title of its preview
+ * @param button the label of the button that confirms it
  * @param danger the warning of an action that can move money, assert a payment or stop billing
  * @param details what is affected, and how
  * @param pinned form fields that limit the action to what the preview has shown
  */
-record Plan(String name, Optional<String> danger, Html details, Map<String, String> pinned) {
+record Plan(
+    String name, String button, Optional<Html> danger, Html details, Map<String, String> pinned) {
 
   static Plan harmless(String name, Html details) {
-    return new Plan(name, Optional.empty(), details, Map.of());
+    return new Plan(name, name, Optional.empty(), details, Map.of());
   }
 
   static Plan dangerous(String name, String warning, Html details) {
-    return new Plan(name, Optional.of(warning), details, Map.of());
+    return new Plan(name, name, Optional.of(Html.of("{}", warning)), details, Map.of());
   }
 
   Plan pin(String field, String value) {
-    return new Plan(name, danger, details, Map.of(field, value));
+    Map<String, String> fields = new HashMap<>(pinned);
+    fields.put(field, value);
+    return new Plan(name, button, danger, details, fields);
+  }
+
+  /**
+   * Returns a copy whose warning and button say how many jobs are sent, if any.
+   *
+   * @param when the end of both phrases, or an empty string
+   */
+  Plan sending(Preview preview, String when) {
+    if (preview.sent() == 0) {
+      return this;
+    }
+    Html warning =
+        Html.of("<strong>{}{}.</strong> {}", preview.sendingSummary().orElseThrow(), when, danger);
+    return new Plan(
+        name, preview.sendingLabel().orElseThrow() + when, Optional.of(warning), details, pinned);
   }
 }

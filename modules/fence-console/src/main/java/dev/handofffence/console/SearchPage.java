@@ -78,9 +78,10 @@ final class SearchPage {
         "/work",
         "Jobs",
         Html.of(
-            "{}{}{}{}{}",
+            "{}{}{}{}{}{}",
             form(),
             states(),
+            filter.changedSince().map(time -> reversalsNote()),
             filter
                 .keyPrefix()
                 .map(prefix -> Html.of("<p>Keys that start with {}</p>", Labels.code(prefix))),
@@ -89,6 +90,12 @@ final class SearchPage {
                     "<p>Only jobs that need attention are shown.</p>{}", results(matches, isWhole))
                 : results(matches, isWhole),
             continuation(result)));
+  }
+
+  private Html reversalsNote() {
+    return Html.of(
+        "<p>The filter by time does not cover reversals, because a job keeps the time at which it finished. See {}.</p>",
+        context.link("/work?state=succeeded&effect=no", "the successes that no longer stand"));
   }
 
   private @Nullable UUID cursor() {
@@ -213,7 +220,7 @@ final class SearchPage {
     Map<UUID, String> descriptions = context.descriptions(matches);
     boolean canOperate = context.canOperate();
     return Html.of(
-        "<p>{}{}</p>{}{}",
+        "<p>{}{}</p>{}{}{}",
         matchSummary(matches.size(), isWhole),
         canOperate ? Html.of(". <a href=\"#actions\">Go to bulk actions</a>") : ".",
         Layout.table(
@@ -222,6 +229,7 @@ final class SearchPage {
             matches.stream()
                 .map(work -> row(work, Optional.ofNullable(descriptions.get(work.workId()))))
                 .toList()),
+        Labels.providerKeys(matches.stream().map(WorkView::providerKey).toList()),
         canOperate ? new BulkActionPage(context).form() : Html.EMPTY);
   }
 
@@ -244,8 +252,12 @@ final class SearchPage {
 
   private Html details(WorkView work) {
     if (work.hasFailingCall() && work.state().isTerminal()) {
-      return Html.of("{} {}", Labels.outcomeCode(work), Labels.badge("urgent", "callback failing"));
-    } else if (work.status() == DisplayStatus.SUCCEEDED) {
+      return Html.of(
+          "{} {}{}",
+          Labels.outcomeCode(work),
+          Labels.badge("urgent", "callback failing"),
+          work.isReversed() ? why(work, Optional.empty()) : Html.EMPTY);
+    } else if (work.status() == DisplayStatus.SUCCEEDED && work.effect() == Effect.YES) {
       return Html.EMPTY;
     }
     if (work.status() == DisplayStatus.RUNNING) {
@@ -262,8 +274,11 @@ final class SearchPage {
                 List.of(work.contract(), work.scope()),
                 key -> context.operator().flow().waiting(work))
             : Optional.empty();
-    return Html.of(
-        "{}<span class=\"why\">{}</span>", Labels.outcomeCode(work), Labels.situation(work, wait));
+    return Html.of("{}{}{}", Labels.outcomeCode(work), why(work, wait), Labels.lastLookup(work));
+  }
+
+  private static Html why(WorkView work, Optional<FlowWait> wait) {
+    return Html.of("<span class=\"why\">{}</span>", Labels.situation(work, wait));
   }
 
   private List<Object> row(WorkView work, Optional<String> description) {
@@ -280,7 +295,7 @@ final class SearchPage {
             "{}{}",
             description.map(text -> Html.of("<span class=\"description\">{}</span>", text)),
             details(work)),
-        Labels.attempts(work),
+        Labels.lastAttempt(work),
         Labels.timestamp(work.changedAt()));
   }
 }

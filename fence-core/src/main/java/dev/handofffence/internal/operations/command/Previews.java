@@ -3,6 +3,7 @@ package dev.handofffence.internal.operations.command;
 import static dev.handofffence.generated.Tables.WORK_STATE;
 
 import dev.handofffence.internal.command.Command;
+import dev.handofffence.internal.lifecycle.Job;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
@@ -26,26 +27,37 @@ public final class Previews {
   private final List<WorkRevision> jobs = new ArrayList<>();
   private final Map<String, Long> counts = new HashMap<>();
   private final Map<Consequence, Long> consequences = new EnumMap<>(Consequence.class);
+  private final List<UUID> providerKeys = new ArrayList<>();
+  private long sentAgain;
+  private boolean hasReconciler;
 
-  /** Reads the labels of some jobs of one scope, and adds the jobs. */
-  public void add(
-      Connection connection, Command command, String scope, Map<WorkRevision, Consequence> found)
+  /** What a command would do to a job. */
+  public record Entry(Job job, Consequence consequence) {}
+
+  /** Reads what a preview shows about some jobs of one scope, and adds the jobs. */
+  public void add(Connection connection, Command command, String scope, List<Entry> found)
       throws SQLException {
     if (found.isEmpty()) {
       return;
     }
-    Binds binds =
-        command.bindJobs(scope, found.keySet().stream().map(WorkRevision::workId).toList());
-    Map<UUID, String> labels = new HashMap<>();
+    Binds binds = command.bindJobs(scope, found.stream().map(each -> each.job.id()).toList());
+    Map<UUID, Row> rows = new HashMap<>();
     Script read = Script.of(ScopedSql.USE_SCOPE, BulkCommandSql.LABELS);
     for (Row row : RoundTrip.execute(connection, read, binds).of(BulkCommandSql.LABELS)) {
-      labels.put(row.get(WORK_STATE.WORK_ID), row.get(BulkCommandSql.LABEL));
+      rows.put(row.get(WORK_STATE.WORK_ID), row);
     }
-    found.forEach(
-        (job, consequence) -> {
-          consequences.merge(consequence, 1L, Long::sum);
-          add(job, labels.getOrDefault(job.workId(), ""));
-        });
+    for (Entry entry : found) {
+      Row row = rows.get(entry.job.id());
+      if (row != null) { // unless the job has just been deleted
+        add(
+            WorkRevision.of(scope, entry.job.id(), entry.job.revision()),
+            row.get(BulkCommandSql.LABEL));
+        consequences.merge(entry.consequence, 1L, Long::sum);
+        providerKeys.add(row.get(WORK_STATE.PROVIDER_KEY));
+        sentAgain += entry.consequence.isSent() && entry.job.mayHaveSent() ? 1 : 0;
+        hasReconciler |= row.get(WORK_STATE.NEXT_LOOKUP_AT) != null;
+      }
+    }
   }
 
   void add(WorkRevision job, String label) {
@@ -54,6 +66,6 @@ public final class Previews {
   }
 
   public Preview build() {
-    return Preview.of(jobs, counts, consequences);
+    return Preview.of(jobs, counts, consequences, sentAgain, providerKeys, hasReconciler);
   }
 }

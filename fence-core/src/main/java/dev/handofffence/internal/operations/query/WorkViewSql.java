@@ -3,6 +3,7 @@ package dev.handofffence.internal.operations.query;
 import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.FAILING_CALL;
+import static dev.handofffence.generated.Tables.OUTCOME;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK;
@@ -26,6 +27,7 @@ import static org.jooq.impl.DSL.when;
 import dev.handofffence.Effect;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
+import dev.handofffence.generated.enums.FactKind;
 import dev.handofffence.internal.lifecycle.Answer;
 import dev.handofffence.internal.operations.view.Views;
 import dev.handofffence.internal.sql.Enums;
@@ -42,6 +44,7 @@ import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import org.jooq.Condition;
@@ -72,6 +75,18 @@ public final class WorkViewSql {
               fromLatestPermit(coalesce(PERMIT.RESOLVED_AT, PERMIT.SETTLED_AT, PERMIT.GRANTED_AT)),
               WORK_STATE.ENQUEUED_AT)
           .as("changed_at");
+
+  /** Null unless the job is unfinished and was claimed. Only then can its own count be lower. */
+  private static final Field<Integer> LAST_ATTEMPT =
+      when(WORK_STATE.LEASE_GENERATION.gt(inline(0)), fromLatestPermit(PERMIT.ATTEMPT))
+          .as("last_attempt");
+
+  private static final Field<Boolean> IS_REVERSED =
+      when(
+              WORK_STATE.FINISHED_AT.isNotNull().and(WORK_STATE.EFFECT.eq(inline("no"))),
+              field(hasReversal()))
+          .otherwise(inline(false))
+          .as("is_reversed");
 
   /** The declaration of the last attempt, or else the one with which the job was enqueued. */
   private static final Field<dev.handofffence.generated.enums.ProviderSafety> PROVIDER_SAFETY =
@@ -119,9 +134,11 @@ public final class WorkViewSql {
           WORK_STATE.ATTEMPT_CODE,
           WORK_STATE.REVISION,
           WORK_STATE.ATTEMPT,
+          LAST_ATTEMPT,
           WORK_STATE.AMBIGUOUS,
           WORK_STATE.IS_CURRENT,
           WORK_STATE.REJECTED,
+          IS_REVERSED,
           WORK_STATE.ENQUEUED_AT,
           CHANGED_AT,
           WORK_STATE.DUE_AT,
@@ -210,9 +227,11 @@ public final class WorkViewSql {
         Optional.ofNullable(row.get(WORK_STATE.ATTEMPT_CODE)),
         row.get(WORK_STATE.REVISION),
         row.get(WORK_STATE.ATTEMPT),
+        Math.max(row.get(WORK_STATE.ATTEMPT), Objects.requireNonNullElse(row.get(LAST_ATTEMPT), 0)),
         row.get(CONTRACT.MAX_ATTEMPTS),
         answer == null ? row.get(WORK_STATE.AMBIGUOUS) : answer.isAmbiguous(),
         row.get(WORK_STATE.REJECTED),
+        row.get(IS_REVERSED),
         row.get(WORK_STATE.ENQUEUED_AT),
         row.get(CHANGED_AT),
         Optional.ofNullable(row.get(WORK_STATE.DUE_AT)).filter(due -> hasDueTime),
@@ -265,6 +284,14 @@ public final class WorkViewSql {
         .orderBy(PERMIT.LEASE_GENERATION.desc())
         .limit(inline(1))
         .asField();
+  }
+
+  private static Condition hasReversal() {
+    return findsRow(
+        selectOne()
+            .from(OUTCOME)
+            .where(isSameJob(OUTCOME, WORK_STATE))
+            .and(OUTCOME.KIND.eq(inline(FactKind.reversed))));
   }
 
   private static Condition isFailing(String source) {
