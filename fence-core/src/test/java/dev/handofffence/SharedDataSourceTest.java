@@ -28,7 +28,6 @@ import org.springframework.transaction.support.TransactionTemplate;
  * Tests data sources that are pooled, transaction-aware, routed by tenant or shared with another
  * application.
  */
-@Tag("slow")
 class SharedDataSourceTest {
 
   @AutoClose private final EnqueueFixture fixture = new EnqueueFixture();
@@ -76,6 +75,7 @@ class SharedDataSourceTest {
   }
 
   @Test
+  @Tag("slow")
   void routingDataSource_keepsTenantsApart() {
     ThreadLocal<Integer> tenant = ThreadLocal.withInitial(() -> 0);
 
@@ -111,6 +111,7 @@ class SharedDataSourceTest {
   }
 
   @Test
+  @Tag("slow")
   void workerOnAScopedQueue_isRejected() {
     WorkQueue queue = WorkQueue.of(DSL.using(database.runtime(), SQLDialect.POSTGRES));
     assertThatThrownBy(() -> Worker.builder(queue.scope("canary")))
@@ -118,6 +119,7 @@ class SharedDataSourceTest {
   }
 
   @Test
+  @Tag("slow")
   void secondApplication_failsWithOneStorePerDatabaseHint() {
     try (SingleRoleDatabase first = new SingleRoleDatabase()) {
       DataSource second = PostgresServer.actingAs(DurableDatabase.RUNTIME, first.superuser());
@@ -129,6 +131,7 @@ class SharedDataSourceTest {
   }
 
   @Test
+  @Tag("slow")
   void unrelatedSchemaNamedDurable_isNamedInTheError() {
     database.execute(
         "DROP SCHEMA durable CASCADE; CREATE SCHEMA durable; CREATE TABLE durable.goods (id int)");

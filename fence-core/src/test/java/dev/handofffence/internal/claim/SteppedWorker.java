@@ -1,5 +1,6 @@
 package dev.handofffence.internal.claim;
 
+import javax.sql.DataSource;
 import static dev.handofffence.internal.Internals.identityOf;
 
 import dev.handofffence.fixture.Background;
@@ -39,9 +40,17 @@ final class SteppedWorker implements AutoCloseable {
   }
 
   SteppedWorker(Store store, StoreIdentity identity) throws SQLException {
+    this(store, identity, store.runtime());
+  }
+
+  SteppedWorker(Store store, DataSource runtime) throws SQLException {
+    this(store, identityOf(store), runtime);
+  }
+
+  private SteppedWorker(Store store, StoreIdentity identity, DataSource runtime) throws SQLException {
     this.store = store;
     this.leases = Internals.leases(store, identity, id);
-    this.connection = store.runtime().getConnection();
+    this.connection = runtime.getConnection();
   }
 
   /** Claims the due jobs in the partition of the given job. */

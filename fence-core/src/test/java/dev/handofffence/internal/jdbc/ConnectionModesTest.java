@@ -1,5 +1,7 @@
 package dev.handofffence.internal.jdbc;
 
+import org.jooq.impl.DefaultTransactionProvider;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -46,5 +48,26 @@ class ConnectionModesTest {
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("DUR101")
         .hasMessageContaining(firstOption);
+  }
+
+  /** The library's statements must see what commits while they wait for a lock. */
+  @Test
+  void otherIsolationLevel_isRejected() {
+    DataSource serializable = database.runtimeWith("options=-c default_transaction_isolation=serializable");
+
+    try (StoreConnection connection = new StoreConnection(serializable)) {
+      assertThatThrownBy(connection::open).isInstanceOf(UnusableStoreException.class);
+    }
+    assertRejected(Problem.TRANSACTION_REQUIRED, () -> AutocommitConnection.with(serializable, "A test", c -> c));
+  }
+
+  @Test
+  void transactionProviderOfTheApplication_keepsTheCommit() {
+    DSLContext db = DSL.using(database.runtime(), SQLDialect.POSTGRES);
+    var runner = new DefaultTransactionRunner(db);
+    var own = new DefaultTransactionProvider(db.configuration().connectionProvider()) {};
+
+    assertThat(runner.allowsEarlyCommit(db.configuration())).isTrue();
+    assertThat(runner.allowsEarlyCommit(db.configuration().derive(own))).isFalse();
   }
 }
