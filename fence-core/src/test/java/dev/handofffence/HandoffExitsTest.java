@@ -1,5 +1,6 @@
 package dev.handofffence;
 
+import org.jooq.Configuration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -232,6 +233,25 @@ class HandoffExitsTest {
    * swallows an SQL error. The error aborts the transaction, and PostgreSQL then treats COMMIT as
    * ROLLBACK.
    */
+  @Test
+  void writesThatAFrameworkBuffers_runBeforeTheFinalChecks() {
+    Attempted attempted =
+        attempt(
+            new TransactionRunner() {
+              @Override
+              public <T> T inNewTransaction(TransactionalCallable<T> body) {
+                return application.jooqTransactions().inNewTransaction(body);
+              }
+
+              @Override
+              public void flush(Configuration transaction) {
+                transaction.dsl().execute("SET LOCAL durable.scopes = '{1}'");
+              }
+            });
+
+    assertNotSent(attempted, "ready");
+  }
+
   @Test
   void unconfirmedCommit_isRetried() {
     Attempted attempted =

@@ -1,5 +1,6 @@
 package dev.handofffence;
 
+import dev.handofffence.fixture.InterceptedConnections;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -228,6 +229,26 @@ class SendCheckTest {
   }
 
   /** The executor may have sent without a check between its two calls. */
+  /** A revocation can commit as soon as the handoff has, however late its response arrives. */
+  @Test
+  void stallDuringTheCommit_countsTowardTheLimit() {
+    try (var connections = new InterceptedConnections(APPLICATION.store.runtime())) {
+      WorkContext.Callback stallNext =
+          tx -> {
+            connections.before("COMMIT", SendCheckTest::outlastTheLimit);
+            return true;
+          };
+
+      var attempted =
+          APPLICATION.attempt(
+              APPLICATION.store.queue(connections),
+              contract.sendTimeLimit(SHORT_LIMIT),
+              work -> work.handOff(stallNext).thenSend(APPLICATION::succeed));
+
+      assertThat(attempted.exit()).isEqualTo(WorkExit.retryBeforeEffect("send_time_limit_passed"));
+    }
+  }
+
   @Test
   void requireCommittedThatThrows_doesNotProveThatNothingWasSent() {
     UUID job =

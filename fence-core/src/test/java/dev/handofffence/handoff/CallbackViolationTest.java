@@ -349,6 +349,18 @@ class CallbackViolationTest extends HandoffFixture {
         .satisfies(CallbackViolationTest::assertCleanupSuppressed);
   }
 
+  @Test
+  void callbackThatCommitsAndForgesTheSavepoints_isNotReportedAsRolledBack() {
+    assertThatThrownBy(
+            () ->
+                callFence(
+                    (tx, token) -> {
+                      caller.execute("COMMIT AND CHAIN; SAVEPOINT durable_op; SAVEPOINT durable_cb");
+                      throw new IOException("after commit");
+                    }))
+        .satisfies(CallbackViolationTest::assertCleanupSuppressed);
+  }
+
   private static void assertCleanupSuppressed(Throwable thrown) {
     assertThat(thrown.getSuppressed()).singleElement().isInstanceOf(HandoffCleanupException.class);
   }

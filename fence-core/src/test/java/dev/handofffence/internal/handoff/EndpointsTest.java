@@ -38,6 +38,22 @@ class EndpointsTest {
     }
   }
 
+  /** The driver may have chosen any of the hosts. */
+  @Test
+  void urlWithOneUnknownHost_isRefused() throws SQLException {
+    try (Store store = new Store()) {
+      var source = (PGSimpleDataSource) store.database.runtime();
+      Endpoints endpoints = new Endpoints(source, Set.of());
+      endpoints.discover();
+      source.setServerNames(new String[] {source.getServerNames()[0], "copy.invalid"});
+      source.setPortNumbers(new int[] {source.getPortNumbers()[0], 5432});
+
+      try (Connection connection = source.getConnection()) {
+        assertThatThrownBy(() -> endpoints.require(connection)).isInstanceOf(FenceException.class);
+      }
+    }
+  }
+
   private static PGSimpleDataSource through(Store store, WireProxy proxy) {
     return (PGSimpleDataSource) store.database.through(proxy, DurableDatabase.RUNTIME);
   }

@@ -1,5 +1,12 @@
 package dev.handofffence.internal.jdbc;
 
+import org.jooq.SQLDialect;
+import javax.sql.DataSource;
+import org.jooq.DSLContext;
+import dev.handofffence.Problem;
+import org.jooq.impl.DSL;
+import org.junit.jupiter.api.Test;
+import static dev.handofffence.fixture.EnqueueFixture.assertRejected;
 import org.jooq.impl.DefaultTransactionProvider;
 
 import static org.assertj.core.api.Assertions.assertThat;

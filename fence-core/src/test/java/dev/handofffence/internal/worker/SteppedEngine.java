@@ -26,10 +26,6 @@ final class SteppedEngine implements AutoCloseable {
   private final Store store;
   private final WorkDefinition<String, String> definition;
 
-  SteppedEngine(Store store, WorkDefinition<String, String> definition) {
-    this(store, definition, store.builder());
-  }
-
   SteppedEngine(Store store, WorkDefinition<String, String> definition, Worker.Builder builder) {
     this.store = store;
     this.definition = definition;
@@ -61,7 +57,7 @@ final class SteppedEngine implements AutoCloseable {
     }
   }
 
-  Attempt attemptOf(ClaimedWork work, Duration age) {
+  private Attempt attemptOf(ClaimedWork work, Duration age) {
     return new Attempt(
         work,
         context.contractRow(work.partition().contractKey()),
