@@ -1,28 +1,33 @@
 package dev.handofffence;
 
-import dev.handofffence.fixture.Background;
-import java.sql.SQLException;
-import org.junit.jupiter.params.ParameterizedTest;
-import dev.handofffence.fixture.Waits;
-import org.junit.jupiter.api.Test;
-import dev.handofffence.fixture.CompetingTransaction;
-import java.time.Duration;
-import java.util.List;
-import dev.handofffence.fixture.Store;
-import dev.handofffence.fixture.EnqueueFixture;
-import java.sql.Connection;
-import dev.handofffence.fixture.CallerSession;
-import dev.handofffence.fixture.RowLocks;
-import javax.sql.DataSource;
-import dev.handofffence.fixture.DurableDatabase;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.jooq.TransactionalCallable;
-import org.junit.jupiter.api.AutoClose;
-import static org.assertj.core.api.Assertions.assertThat;
-import static dev.handofffence.fixture.EnqueueFixture.assertRejected;
 import static dev.handofffence.fixture.EnqueueFixture.SEND;
+import static dev.handofffence.fixture.EnqueueFixture.assertRejected;
 import static dev.handofffence.fixture.EnqueueFixture.request;
 import static dev.handofffence.fixture.EnqueueFixture.requests;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.fixture.Background;
+import dev.handofffence.fixture.CallerSession;
+import dev.handofffence.fixture.CompetingTransaction;
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.EnqueueFixture;
+import dev.handofffence.fixture.RowLocks;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.fixture.Waits;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import javax.sql.DataSource;
+import org.jooq.DSLContext;
+import org.jooq.SQLDialect;
+import org.jooq.TransactionalCallable;
+import org.jooq.impl.DSL;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the conditions of an enqueue and of the application's other writes (protocol sections 3 and
@@ -42,7 +47,8 @@ class EnqueueConditionsTest {
     queue.scope("other").enqueueAndCommit(request("first", "one"));
     queue.enqueueAndCommit(Store.testContract(ProviderSafety.IDEMPOTENT).request("first", "one"));
 
-    assertThat(database.queryValue("SELECT count(DISTINCT provider_key) FROM durable.work")).isEqualTo("4");
+    assertThat(database.queryValue("SELECT count(DISTINCT provider_key) FROM durable.work"))
+        .isEqualTo("4");
   }
 
   @Test
@@ -65,11 +71,23 @@ class EnqueueConditionsTest {
   void disabledScopeOrOldEpoch_getsNoJob(int jobs) {
     queue.scope("disabled").enqueueAndCommit(request("first", "one"));
     fixture.disableScope("disabled");
-    assertRejected(Problem.SCOPE_DISABLED, () -> queue.scope("disabled").enqueueAllAndCommit(requests(jobs, "new")));
+    assertRejected(
+        Problem.SCOPE_DISABLED,
+        () -> queue.scope("disabled").enqueueAllAndCommit(requests(jobs, "new")));
 
     database.execute("UPDATE durable.store SET active_epoch = gen_random_uuid()");
     assertRejected(Problem.EPOCH_MISMATCH, () -> queue.enqueueAllAndCommit(requests(jobs, "new")));
     assertRejected(Problem.EPOCH_MISMATCH, () -> queue.cancel(SEND, "first"));
+    assertRejected(
+        Problem.EPOCH_MISMATCH, () -> queue.reportOutcome(SEND, "ch_1", Evidence.applied("paid")));
+  }
+
+  @Test
+  void storeIdOrEpochThatIsPinnedAlone_isStillChecked() {
+    DSLContext db = DSL.using(database.pool(DurableDatabase.RUNTIME), SQLDialect.POSTGRES);
+
+    assertRejected(Problem.STORE_MISMATCH, WorkQueue.builder(db).storeId(UUID.randomUUID())::build);
+    assertRejected(Problem.EPOCH_MISMATCH, WorkQueue.builder(db).epoch(UUID.randomUUID())::build);
   }
 
   /** The lock writes WAL, so the commit waits until a synchronous standby has the original. */
@@ -84,9 +102,11 @@ class EnqueueConditionsTest {
 
   @Test
   void duplicateOfADamagedJob_isNotAcknowledged() {
-    database.executeWithoutTriggers("DELETE FROM durable.dispatch WHERE work_id = '" + first.workId() + "'");
+    database.executeWithoutTriggers(
+        "DELETE FROM durable.dispatch WHERE work_id = '" + first.workId() + "'");
 
-    assertRejected(Problem.SCHEMA_INCONSISTENT, () -> queue.enqueueAndCommit(request("first", "one")));
+    assertRejected(
+        Problem.SCHEMA_INCONSISTENT, () -> queue.enqueueAndCommit(request("first", "one")));
   }
 
   /** The session has already found that there is no failover, and remembers that. */
@@ -102,24 +122,37 @@ class EnqueueConditionsTest {
       caller.commit();
     }
 
-    assertThat(database.queryValue("SELECT count(enqueue_failover_no) FROM durable.dispatch")).asInt().isEqualTo(jobs);
+    assertThat(database.queryValue("SELECT count(enqueue_failover_no) FROM durable.dispatch"))
+        .asInt()
+        .isEqualTo(jobs);
     assertThat(queue.find(SEND, "new-0").orElseThrow().effect()).isEqualTo(Effect.UNKNOWN);
   }
 
   @Test
-  void cancellation_recordsAPendingFailover_andHoldsTheEpochAndTheScope() throws SQLException {
+  void failoverThatNobodyHasRecorded_countsForReadsAndCancellations() {
     database.execute("UPDATE durable.server SET table_oid = 1");
 
+    assertThat(queue.find(SEND, "first").orElseThrow().effect()).isEqualTo(Effect.UNKNOWN);
+    assertThat(queue.cancel(SEND, "first").orElseThrow().state()).isEqualTo(WorkState.SUSPENDED);
+  }
+
+  @Test
+  void write_holdsTheEpochAndTheScope() throws SQLException {
     try (CallerSession caller = CallerSession.open(database.pool(DurableDatabase.RUNTIME))) {
-      assertThat(queue.in(caller.connection()).cancel(SEND, "first").orElseThrow().state()).isEqualTo(WorkState.SUSPENDED);
-      assertThat(caller.queryValue("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()"))
+      assertThat(queue.in(caller.connection()).cancel(SEND, "missing")).isEmpty();
+
+      assertThat(
+              caller.queryValue(
+                  "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()"))
           .isEqualTo("2");
     }
   }
 
   @Test
   void cancellationOnASerializableDataSource_seesWhatCommitsDuringItsLockWait() throws Exception {
-    WorkQueue serializable = fixture.queue(database.runtimeWith("options=-c default_transaction_isolation=serializable"));
+    WorkQueue serializable =
+        fixture.queue(
+            database.runtimeWith("options=-c default_transaction_isolation=serializable"));
     try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
       competitor.execute("UPDATE durable.dispatch SET revision = revision + 1");
       var cancellation = Background.start(() -> serializable.cancel(SEND, "first"));
@@ -148,7 +181,9 @@ class EnqueueConditionsTest {
     WorkQueue managed = WorkQueue.builder(pool, completed).build();
 
     try (CallerSession caller = CallerSession.open(pool)) {
-      assertRejected(Problem.TRANSACTION_REQUIRED, () -> managed.in(caller.connection()).enqueue(request("lost", "one")));
+      assertRejected(
+          Problem.TRANSACTION_REQUIRED,
+          () -> managed.in(caller.connection()).enqueue(request("lost", "one")));
     }
   }
 
@@ -157,7 +192,8 @@ class EnqueueConditionsTest {
     database.execute("UPDATE durable.store SET store_id = gen_random_uuid()");
 
     try (CallerSession caller = CallerSession.open(database.pool(DurableDatabase.RUNTIME))) {
-      assertRejected(Problem.STORE_MISMATCH, () -> queue.in(caller.connection()).find(SEND, "elsewhere"));
+      assertRejected(
+          Problem.STORE_MISMATCH, () -> queue.in(caller.connection()).find(SEND, "elsewhere"));
     }
   }
 }

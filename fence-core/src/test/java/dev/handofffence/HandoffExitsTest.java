@@ -1,6 +1,5 @@
 package dev.handofffence;
 
-import org.jooq.Configuration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -17,6 +16,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import org.jooq.Configuration;
 import org.jooq.SQLDialect;
 import org.jooq.TransactionalCallable;
 import org.jooq.exception.DataAccessException;

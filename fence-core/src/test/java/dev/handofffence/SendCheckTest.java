@@ -1,12 +1,12 @@
 package dev.handofffence;
 
-import dev.handofffence.fixture.InterceptedConnections;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.handofffence.fixture.Application;
 import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.InterceptedConnections;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

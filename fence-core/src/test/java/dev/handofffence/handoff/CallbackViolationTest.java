@@ -355,7 +355,8 @@ class CallbackViolationTest extends HandoffFixture {
             () ->
                 callFence(
                     (tx, token) -> {
-                      caller.execute("COMMIT AND CHAIN; SAVEPOINT durable_op; SAVEPOINT durable_cb");
+                      caller.execute(
+                          "COMMIT AND CHAIN; SAVEPOINT durable_op; SAVEPOINT durable_cb");
                       throw new IOException("after commit");
                     }))
         .satisfies(CallbackViolationTest::assertCleanupSuppressed);

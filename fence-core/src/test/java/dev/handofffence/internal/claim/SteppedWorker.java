@@ -1,6 +1,5 @@
 package dev.handofffence.internal.claim;
 
-import javax.sql.DataSource;
 import static dev.handofffence.internal.Internals.identityOf;
 
 import dev.handofffence.fixture.Background;
@@ -20,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,7 +47,8 @@ final class SteppedWorker implements AutoCloseable {
     this(store, identityOf(store), runtime);
   }
 
-  private SteppedWorker(Store store, StoreIdentity identity, DataSource runtime) throws SQLException {
+  private SteppedWorker(Store store, StoreIdentity identity, DataSource runtime)
+      throws SQLException {
     this.store = store;
     this.leases = Internals.leases(store, identity, id);
     this.connection = runtime.getConnection();

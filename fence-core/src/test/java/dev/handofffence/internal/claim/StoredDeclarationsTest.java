@@ -1,21 +1,23 @@
 package dev.handofffence.internal.claim;
 
-import java.util.HashMap;
-import java.util.Map;
-import java.util.UUID;
-import java.time.Duration;
-import java.sql.SQLException;
-import java.util.stream.Stream;
-import dev.handofffence.WorkContract;
-import java.util.List;
-import dev.handofffence.fixture.Store;
-import dev.handofffence.ProviderSafety;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.AutoClose;
-import java.sql.Connection;
-import static org.assertj.core.api.Assertions.assertThat;
 import static dev.handofffence.internal.Internals.identityOf;
 import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.fixture.Store;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
 /** Tests the declarations that a claim stores. They decide whether a request may be repeated. */
 class StoredDeclarationsTest {
 
@@ -61,7 +63,8 @@ class StoredDeclarationsTest {
     assertThat(routeAfterAClaim(keyed)).isEqualTo("first provider_keyed 20:00:00");
     assertThat(routeAfterAClaim(keyed.idempotencyWindow(Duration.ofHours(10))))
         .isEqualTo("first provider_keyed 10:00:00");
-    assertThat(routeAfterAClaim(withSafety(ProviderSafety.IDEMPOTENT))).isEqualTo("first idempotent changed");
+    assertThat(routeAfterAClaim(withSafety(ProviderSafety.IDEMPOTENT)))
+        .isEqualTo("first idempotent changed");
 
     var manual = withSafety(ProviderSafety.MANUAL_RESOLUTION);
     assertThat(routeAfterAClaim(manual)).isEqualTo("first manual_resolution changed");

@@ -1,29 +1,31 @@
 package dev.handofffence.internal.handoff;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import dev.handofffence.internal.store.StoreIdentity;
-import dev.handofffence.fixture.GatedConnections;
-import java.util.UUID;
-import dev.handofffence.fixture.InterceptedConnections;
-import dev.handofffence.fixture.RowLocks;
-import java.sql.SQLException;
-import org.junit.jupiter.params.ParameterizedTest;
-import dev.handofffence.internal.claim.Claim;
-import dev.handofffence.TransactionOutcome;
-import dev.handofffence.fixture.CallerSession;
-import dev.handofffence.internal.Internals;
-import dev.handofffence.fixture.Store;
-import dev.handofffence.ProviderSafety;
-import dev.handofffence.HandoffNotCommittedException;
-import org.junit.jupiter.api.Test;
-import java.util.Optional;
-import dev.handofffence.Problem;
-import org.junit.jupiter.api.AutoClose;
-import java.sql.Connection;
+import static dev.handofffence.fixture.EnqueueFixture.assertRejected;
+import static dev.handofffence.internal.Internals.identityOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
-import static dev.handofffence.internal.Internals.identityOf;
-import static dev.handofffence.fixture.EnqueueFixture.assertRejected;
+
+import dev.handofffence.HandoffNotCommittedException;
+import dev.handofffence.Problem;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.TransactionOutcome;
+import dev.handofffence.fixture.CallerSession;
+import dev.handofffence.fixture.GatedConnections;
+import dev.handofffence.fixture.InterceptedConnections;
+import dev.handofffence.fixture.RowLocks;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.Internals;
+import dev.handofffence.internal.claim.Claim;
+import dev.handofffence.internal.store.StoreIdentity;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Optional;
+import java.util.UUID;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
 /**
  * Tests each condition of the two queries that can precede a send: the verification of the commit,
  * and the recheck after a delay. In a whole attempt, each of them hides a gap in the other.
@@ -35,12 +37,16 @@ class CommitVerifierTest {
 
   @AutoClose private static final Store STORE = new Store();
 
-  @AutoClose private final InterceptedConnections connections = new InterceptedConnections(STORE.runtime());
+  @AutoClose
+  private final InterceptedConnections connections = new InterceptedConnections(STORE.runtime());
+
   private final CommitVerifier verifier = new CommitVerifier(connections, identityOf(STORE));
   private final String scope = Store.newScope();
-  private final UUID work = STORE.write(scope, Store.testContract(ProviderSafety.MANUAL_RESOLUTION));
+  private final UUID work =
+      STORE.write(scope, Store.testContract(ProviderSafety.MANUAL_RESOLUTION));
   private final Claim claim = Internals.claim(STORE, scope, work, UUID.randomUUID());
-  private final long committedTransaction = Long.parseLong(STORE.database.queryValue("SELECT pg_current_xact_id()"));
+  private final long committedTransaction =
+      Long.parseLong(STORE.database.queryValue("SELECT pg_current_xact_id()"));
 
   @ParameterizedTest
   @ValueSource(strings = {"no_effect", "unresolved", "applied"})
@@ -75,14 +81,17 @@ class CommitVerifierTest {
     STORE.change("dispatch", work, "state = 'ready'");
     Claim next = Internals.claim(STORE, scope, work, UUID.randomUUID());
 
-    assertThatCode(() -> verifier.requireCommitted(next, decision(RECORDED))).doesNotThrowAnyException();
+    assertThatCode(() -> verifier.requireCommitted(next, decision(RECORDED)))
+        .doesNotThrowAnyException();
   }
 
   @Test
   void recordInAnotherEpoch_verifiesNothing() {
-    var earlier = new CommitVerifier(connections, new StoreIdentity(STORE.storeId(), UUID.randomUUID()));
+    var earlier =
+        new CommitVerifier(connections, new StoreIdentity(STORE.storeId(), UUID.randomUUID()));
 
-    assertRejected(Problem.EPOCH_MISMATCH, () -> earlier.requireCommitted(claim, decision(RECORDED)));
+    assertRejected(
+        Problem.EPOCH_MISMATCH, () -> earlier.requireCommitted(claim, decision(RECORDED)));
   }
 
   @Test
@@ -130,7 +139,8 @@ class CommitVerifierTest {
 
   @Test
   void recheck_refusesIfTheScopeIsMissing() throws SQLException {
-    STORE.database.executeWithoutTriggers("DELETE FROM durable.scope WHERE scope_id = '" + scope + "'");
+    STORE.database.executeWithoutTriggers(
+        "DELETE FROM durable.scope WHERE scope_id = '" + scope + "'");
 
     assertThat(recheck(RECORDED)).contains(Problem.SCOPE_NOT_FOUND);
   }

@@ -1,20 +1,19 @@
 package dev.handofffence.internal.jdbc;
 
-import org.jooq.SQLDialect;
-import javax.sql.DataSource;
-import org.jooq.DSLContext;
-import dev.handofffence.Problem;
-import org.jooq.impl.DSL;
-import org.junit.jupiter.api.Test;
 import static dev.handofffence.fixture.EnqueueFixture.assertRejected;
-import org.jooq.impl.DefaultTransactionProvider;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import dev.handofffence.fixture.DurableDatabase;
+import javax.sql.DataSource;
+import org.jooq.DSLContext;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+import org.jooq.impl.DefaultTransactionProvider;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -60,12 +59,15 @@ class ConnectionModesTest {
   /** The library's statements must see what commits while they wait for a lock. */
   @Test
   void otherIsolationLevel_isRejected() {
-    DataSource serializable = database.runtimeWith("options=-c default_transaction_isolation=serializable");
+    DataSource serializable =
+        database.runtimeWith("options=-c default_transaction_isolation=serializable");
 
     try (StoreConnection connection = new StoreConnection(serializable)) {
       assertThatThrownBy(connection::open).isInstanceOf(UnusableStoreException.class);
     }
-    assertRejected(Problem.TRANSACTION_REQUIRED, () -> AutocommitConnection.with(serializable, "A test", c -> c));
+    assertRejected(
+        Problem.TRANSACTION_REQUIRED,
+        () -> AutocommitConnection.with(serializable, "A test", c -> c));
   }
 
   @Test

@@ -1,19 +1,21 @@
 package dev.handofffence.internal.jdbc;
 
-import dev.handofffence.internal.store.StoreSql;
-import dev.handofffence.internal.sql.RoundTrip;
-import dev.handofffence.fixture.InterceptedConnections;
-import java.sql.SQLException;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.postgresql.util.ServerErrorMessage;
-import org.postgresql.util.PSQLWarning;
-import java.sql.SQLWarning;
-import java.sql.Connection;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.InterceptedConnections;
+import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.store.StoreSql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLWarning;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
-import static org.assertj.core.api.Assertions.assertThat;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.postgresql.util.PSQLWarning;
+import org.postgresql.util.ServerErrorMessage;
+
 /**
  * PostgreSQL reports success with a warning if the wait for a synchronous standby is canceled.
  * {@code SynchronousReplicationTest} gets that warning from a real server.
@@ -24,7 +26,8 @@ class UnconfirmedCommitTest {
 
   @ParameterizedTest
   @CsvSource({"SyncRepWaitForLSN, 08007", "exec_stmt_raise, "})
-  void canceledWaitForTheStandby_isALostResponse(String routine, @Nullable String sqlState) throws SQLException {
+  void canceledWaitForTheStandby_isALostResponse(String routine, @Nullable String sqlState)
+      throws SQLException {
     var source = new InterceptedConnections(DATABASE.pool(DurableDatabase.RUNTIME));
     SQLWarning warnings = warning("exec_stmt_raise");
     warnings.setNextWarning(warning(routine));
@@ -37,7 +40,8 @@ class UnconfirmedCommitTest {
   }
 
   private static SQLWarning warning(String routine) {
-    return new PSQLWarning(new ServerErrorMessage("SWARNING\0C01000\0Ma warning\0R" + routine + "\0"));
+    return new PSQLWarning(
+        new ServerErrorMessage("SWARNING\0C01000\0Ma warning\0R" + routine + "\0"));
   }
 
   private static @Nullable String failureOf(Connection connection, SqlFunction<?> commit) {

@@ -1,21 +1,25 @@
 package dev.handofffence.internal.worker;
 
-import dev.handofffence.worker.Worker;
-import java.sql.SQLException;
-import java.util.UUID;
-import dev.handofffence.internal.claim.PartitionCursor;
-import dev.handofffence.WorkDefinition;
-import dev.handofffence.internal.store.ScopeKey;
-import java.time.Duration;
-import dev.handofffence.internal.claim.ClaimedWork;
-import java.util.List;
-import dev.handofffence.fixture.Store;
-import dev.handofffence.WorkContract;
-import java.sql.Connection;
-import dev.handofffence.ProviderSafety;
-import dev.handofffence.internal.claim.Partition;
 import static org.assertj.core.api.Assertions.assertThat;
-/** The parts of a worker for one contract. No loop runs until the test calls {@link Engine#open}. */
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.claim.ClaimedWork;
+import dev.handofffence.internal.claim.Partition;
+import dev.handofffence.internal.claim.PartitionCursor;
+import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.worker.Worker;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * The parts of a worker for one contract. No loop runs until the test calls {@link Engine#open}.
+ */
 final class SteppedEngine implements AutoCloseable {
 
   static final Duration LEASE = Duration.ofHours(1);
@@ -30,12 +34,16 @@ final class SteppedEngine implements AutoCloseable {
     this.store = store;
     this.definition = definition;
     this.context = ((WorkerBuilder) builder.register(definition)).context();
-    this.engine = new Engine(context, /* isBackground= */ false, () -> CompletionSink.NONE, () -> {});
+    this.engine =
+        new Engine(context, /* isBackground= */ false, () -> CompletionSink.NONE, () -> {});
   }
 
   /** Returns a contract whose limits no test reaches by waiting. */
   static WorkContract<String, String> contract(ProviderSafety safety) {
-    return Store.testContract(safety).timeout(LEASE.multipliedBy(10)).leaseDuration(LEASE).sendTimeLimit(LEASE);
+    return Store.testContract(safety)
+        .timeout(LEASE.multipliedBy(10))
+        .leaseDuration(LEASE)
+        .sendTimeLimit(LEASE);
   }
 
   /** Enqueues a job and claims it. */
