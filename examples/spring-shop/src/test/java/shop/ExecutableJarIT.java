@@ -35,10 +35,10 @@ class ExecutableJarIT {
         ShopProcess shop =
             ShopProcess.start(
                 ShopProcess.freePort(), ShopProcess.createDatabase(postgres), providers, OPTIONS);
-        Connection blocker = postgres.dataSource("shop", "shop").getConnection()) {
+        Connection blocker = postgres.dataSource("shop", "postgres").getConnection()) {
       shop.awaitStart();
       ShopClient client = shop.client();
-      DSLContext db = DSL.using(postgres.dataSource("shop", "shop"), SQLDialect.POSTGRES);
+      DSLContext db = DSL.using(postgres.dataSource("shop", "postgres"), SQLDialect.POSTGRES);
       blocker.setAutoCommit(false);
       // This uncommitted update locks the customer's row, which blocks every handoff.
       DSL.using(blocker).execute("update customer set may_charge = true where id = 1");

@@ -76,8 +76,8 @@ final class Harness implements AutoCloseable {
             .collect(groupingBy(each -> each.payment.library(), LinkedHashMap::new, toList()));
     int threads =
         blockedByLibrary.values().stream().mapToInt(List::size).max().orElse(0) + SPARE_THREADS;
-    try (var workers = new WorkerProcesses(database.url, provider.url(), threads, libraries);
-        var replacement = new WorkerProcesses(database.url, provider.url(), threads, libraries)) {
+    try (var workers = new WorkerProcesses(database, provider.url(), threads, libraries);
+        var replacement = new WorkerProcesses(database, provider.url(), threads, libraries)) {
       progress.accept(
           "starting " + processes + (processes == 1 ? " worker process" : " worker processes"));
       boolean failsOver = scenarios.get(0).change() == Change.FAILOVER;

@@ -38,7 +38,7 @@ public final class Main {
     System.out.println("Starting a temporary PostgreSQL database ...");
     PostgresServer server;
     try {
-      server = PostgresServer.shared();
+      server = PostgresServer.startForDemo();
     } finally {
       started.complete(true);
     }

@@ -12,6 +12,9 @@ public final class WorkerMain {
 
   static final String READY = "ready";
 
+  /** Other users can read a process's arguments, but not its environment. */
+  static final String PASSWORD_VARIABLE = "DATABASE_PASSWORD";
+
   private WorkerMain() {}
 
   /**
@@ -30,9 +33,10 @@ public final class WorkerMain {
             });
     ProviderClient provider = new ProviderClient(args[1]);
     int threads = Integer.parseInt(args[2]);
+    String password = System.getenv().getOrDefault(PASSWORD_VARIABLE, "");
     List<Runnable> stops = new ArrayList<>();
     for (String name : List.of(args).subList(3, args.length)) {
-      Shop shop = new Shop(PaymentDatabase.pool(args[0], "worker"), provider);
+      Shop shop = new Shop(PaymentDatabase.pool(args[0], password, "worker"), provider);
       stops.add(
           Library.create(Class.forName(name).asSubclass(Library.class), shop).startWorker(threads));
     }

@@ -16,7 +16,7 @@ final class WorkerProcesses implements AutoCloseable {
   private final ProcessBuilder command;
 
   WorkerProcesses(
-      String jdbcUrl,
+      PaymentDatabase database,
       String providerUrl,
       int threads,
       List<? extends Class<? extends Library>> libraries) {
@@ -29,7 +29,7 @@ final class WorkerProcesses implements AutoCloseable {
                 "-Dorg.slf4j.simpleLogger.defaultLogLevel="
                     + System.getenv().getOrDefault("WORKER_LOG", "off"),
                 WorkerMain.class.getName(),
-                jdbcUrl,
+                database.url,
                 providerUrl,
                 Integer.toString(threads))
             .redirectError(ProcessBuilder.Redirect.INHERIT);
@@ -38,6 +38,7 @@ final class WorkerProcesses implements AutoCloseable {
         .filter(name -> name.startsWith("comparison."))
         .forEach(name -> command.command().add(1, "-D" + name + "=" + System.getProperty(name)));
     command.environment().put("CLASSPATH", System.getProperty("java.class.path"));
+    command.environment().put(WorkerMain.PASSWORD_VARIABLE, database.password);
     Runtime.getRuntime().addShutdownHook(killAtExit);
   }
 

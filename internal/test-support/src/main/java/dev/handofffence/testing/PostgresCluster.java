@@ -26,7 +26,7 @@ public final class PostgresCluster implements AutoCloseable {
   /** Initializes and starts a primary with the given postgresql.conf settings. */
   public static PostgresCluster startPrimary(Map<String, String> settings) {
     var primary = new PostgresCluster();
-    primary.server.initialize();
+    primary.server.initialize(LocalPostgres.Authentication.TRUST);
     primary.configure(settings);
     primary.start();
     return primary;

@@ -17,6 +17,9 @@ record Account(List<String> prefix) {
 
   private static final String NOBODY = "nobody";
 
+  /** {@code initdb} refuses a user ID without an account, as in {@code docker run --user 1001}. */
+  static final String RUN_AS_LISTED_USER = "Run as a user that /etc/passwd lists, such as nobody";
+
   /** The ways to switch users. None needs a user namespace, which most containers refuse. */
   static final List<List<String>> SWITCHES =
       List.of(
@@ -48,7 +51,7 @@ record Account(List<String> prefix) {
     throw new IOException(
         "PostgreSQL does not run as root, and this process cannot switch to the user nobody:\n"
             + failures
-            + "Run as another user, or give the container its default capabilities.");
+            + RUN_AS_LISTED_USER + ", or give the container its default capabilities.");
   }
 
   ProcessBuilder command(List<String> words) {
@@ -64,12 +67,12 @@ record Account(List<String> prefix) {
         : Path.of("/tmp");
   }
 
-  /** Makes this user the owner of a directory that the launcher has just created. */
-  void own(Path directory) throws IOException {
+  /** Makes this user the owner of a file or directory that the launcher has just created. */
+  void own(Path file) throws IOException {
     if (!prefix.isEmpty()) {
-      var users = directory.getFileSystem().getUserPrincipalLookupService();
+      var users = file.getFileSystem().getUserPrincipalLookupService();
       Files.setAttribute(
-          directory, "posix:owner", users.lookupPrincipalByName(NOBODY), LinkOption.NOFOLLOW_LINKS);
+          file, "posix:owner", users.lookupPrincipalByName(NOBODY), LinkOption.NOFOLLOW_LINKS);
     }
   }
 }

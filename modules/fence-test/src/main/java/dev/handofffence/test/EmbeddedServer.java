@@ -27,6 +27,7 @@ record EmbeddedServer(LocalPostgres process) implements Server {
   @Override
   public void configure(BaseDataSource source) {
     source.setUrl(process.jdbcUrl("postgres", "postgres"));
+    source.setPassword(process.password());
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.handofffence.test;
 
+import org.postgresql.util.PasswordUtil;
 import static org.jooq.impl.DSL.name;
 
 import dev.handofffence.postgres.MissingObject;
@@ -24,9 +25,11 @@ final class ServerSql {
    */
   static void createRoles(DataSource superuser, List<String> roles, String password) {
     DSLContext dsl = dsl(superuser);
+    // Both jOOQ and the server can log the statement.
+    String hash = PasswordUtil.encodeScramSha256(password.toCharArray());
     for (String role : roles) {
       try {
-        dsl.execute("create role {0} login password {1}", name(role), DSL.inline(password));
+        dsl.execute("create role {0} login password {1}", name(role), DSL.inline(hash));
       } catch (DataAccessException e) {
         if (!List.of(DUPLICATE_OBJECT, UNIQUE_VIOLATION).contains(e.sqlState())) {
           throw e;
