@@ -41,7 +41,8 @@ final class IncidentDemo {
           ConsoleServer console = serve(pool)) {
         System.out.printf("Console: http://localhost:%d/%n", console.address().getPort());
         System.out.printf(
-            "CLI: PGPASSFILE='%s' fence stats --url '%s'%n", postgres.passwordFile(), postgres.jdbcUrl("postgres", "postgres"));
+            "CLI: PGPASSFILE='%s' fence stats --url '%s'%n",
+            postgres.passwordFile(), postgres.jdbcUrl("postgres", "postgres"));
         BufferedReader input =
             new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         System.out.println("Press Enter to end the outage.");

@@ -77,7 +77,9 @@ public final class FaultMatrix {
     String totals;
     try (Harness harness =
         new Harness(
-            PostgresServer.startDurableForDemo(), libraries, step -> System.out.println("... " + step))) {
+            PostgresServer.startDurableForDemo(),
+            libraries,
+            step -> System.out.println("... " + step))) {
       List<Library> all = harness.libraries();
       List<Result> results = measure(harness);
       tables =

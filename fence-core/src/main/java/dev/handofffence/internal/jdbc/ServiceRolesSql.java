@@ -23,6 +23,7 @@ public final class ServiceRolesSql {
 
   private static final Field<String> SERVICE = named("service", SQLDataType.VARCHAR);
   private static final Field<String> NAME = named("rolname", SQLDataType.VARCHAR);
+  private static final Field<String> IDENTIFIER = named("identifier", SQLDataType.VARCHAR);
   private static final Field<Integer> LIMIT = named("rolconnlimit", SQLDataType.INTEGER);
   private static final Field<Boolean> BYPASSES_RLS = named("bypasses_rls", SQLDataType.BOOLEAN);
   private static final Field<Boolean> IS_CURRENT = named("is_current", SQLDataType.BOOLEAN);
@@ -41,23 +42,30 @@ public final class ServiceRolesSql {
                     where n.nspname = 'durable' and g.grantee not in (0, c.relowner)
                     union all
                     select n.nspowner, 'owner' from pg_catalog.pg_namespace n where n.nspname = 'durable')
-                  select s.service, r.rolname, r.rolconnlimit, r.rolsuper or r.rolbypassrls as bypasses_rls,
+                  select s.service, r.rolname, pg_catalog.quote_ident(r.rolname) as identifier, r.rolconnlimit,
+                    r.rolsuper or r.rolbypassrls as bypasses_rls,
                     pg_catalog.pg_has_role(r.oid, 'USAGE') as is_current
                   from services s join pg_catalog.pg_roles r on r.oid = s.oid
                   order by s.service, r.rolname
                   """)
-              .coerce(SERVICE, NAME, LIMIT, BYPASSES_RLS, IS_CURRENT));
+              .coerce(SERVICE, NAME, IDENTIFIER, LIMIT, BYPASSES_RLS, IS_CURRENT));
 
   /**
    * A database role and its task.
    *
    * @param service runtime, dispatcher, operator, retention, viewer or owner
+   * @param identifier the name as SQL needs it, in quotes if necessary
    * @param connectionLimit the maximum number of connections, or -1 if unlimited
    * @param bypassesRls whether the role is exempt from row-level security
    * @param isCurrent whether the current session has the privileges of this role
    */
   public record Role(
-      String service, String name, int connectionLimit, boolean bypassesRls, boolean isCurrent) {
+      String service,
+      String name,
+      String identifier,
+      int connectionLimit,
+      boolean bypassesRls,
+      boolean isCurrent) {
     public boolean is(String expectedService) {
       return service.equals(expectedService);
     }
@@ -73,6 +81,7 @@ public final class ServiceRolesSql {
     return new Role(
         row.get(SERVICE),
         row.get(NAME),
+        row.get(IDENTIFIER),
         row.get(LIMIT),
         row.get(BYPASSES_RLS),
         row.get(IS_CURRENT));

@@ -51,7 +51,8 @@ record Account(List<String> prefix) {
     throw new IOException(
         "PostgreSQL does not run as root, and this process cannot switch to the user nobody:\n"
             + failures
-            + RUN_AS_LISTED_USER + ", or give the container its default capabilities.");
+            + RUN_AS_LISTED_USER
+            + ", or give the container its default capabilities.");
   }
 
   ProcessBuilder command(List<String> words) {

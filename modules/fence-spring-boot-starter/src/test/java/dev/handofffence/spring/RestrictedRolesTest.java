@@ -11,7 +11,10 @@ import java.util.Map;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 
-/** Tests the starter with separate owner, dispatcher, operator and retention roles. */
+/**
+ * Tests the starter with separate owner, dispatcher, operator and retention roles, whose names need
+ * quotes.
+ */
 class RestrictedRolesTest {
 
   private static final TestDatabase DATABASE = TestDatabase.empty();
@@ -21,12 +24,13 @@ class RestrictedRolesTest {
     settings.put("fence.schema.mode", "deploy");
     settings.put("fence.retention.work-ttl", "30d");
     for (String service : List.of("owner", "dispatcher", "operator", "retention")) {
-      String role = "fence_spring_" + service;
-      DATABASE.createRole(role);
+      String role = "O'Neil " + service + "@project.iam";
+      DATABASE.createRole('"' + role + '"');
       settings.put("fence." + service + ".username", role);
       settings.put("fence." + service + ".password", TestDatabase.PASSWORD);
     }
-    DATABASE.execute("alter database " + DATABASE.name() + " owner to fence_spring_owner");
+    DATABASE.execute(
+        "alter database " + DATABASE.name() + " owner to \"O'Neil owner@project.iam\"");
     return settings;
   }
 

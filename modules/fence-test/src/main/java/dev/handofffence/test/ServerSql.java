@@ -1,6 +1,5 @@
 package dev.handofffence.test;
 
-import org.postgresql.util.PasswordUtil;
 import static org.jooq.impl.DSL.name;
 
 import dev.handofffence.postgres.MissingObject;
@@ -10,6 +9,7 @@ import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.exception.DataAccessException;
 import org.jooq.impl.DSL;
+import org.postgresql.util.PasswordUtil;
 
 /** Creates the roles and databases for tests, and drops the databases. */
 final class ServerSql {

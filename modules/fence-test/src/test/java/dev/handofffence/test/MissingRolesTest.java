@@ -47,7 +47,9 @@ class MissingRolesTest {
 
   @Test
   void existingServer_isRefusedWithTheRemedy() {
-    Server existing = new ExternalServer(POSTGRES.jdbcUrl("postgres", "postgres") + "&password=" + POSTGRES.password());
+    Server existing =
+        new ExternalServer(
+            POSTGRES.jdbcUrl("postgres", "postgres") + "&password=" + POSTGRES.password());
 
     assertThatThrownBy(() -> migrate(existing, "GRANT SELECT ON payout TO auditor"))
         .hasMessageContainingAll("\"auditor\" does not exist", "Create it", "FENCE_TEST_JDBC_URL");

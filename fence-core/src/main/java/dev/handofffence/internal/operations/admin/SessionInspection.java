@@ -1,5 +1,6 @@
 package dev.handofffence.internal.operations.admin;
 
+import dev.handofffence.internal.jdbc.ServiceRolesSql.Role;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Rows;
@@ -22,11 +23,11 @@ final class SessionInspection {
   private final Findings findings;
   private final Map<String, String> values = new HashMap<>();
 
-  SessionInspection(Connection connection, String role, Findings findings) throws SQLException {
+  SessionInspection(Connection connection, Role role, Findings findings) throws SQLException {
     Rows settings =
-        RoundTrip.query(connection, DoctorSql.SETTINGS, new Binds().set(RoleSql.ROLE, role));
+        RoundTrip.query(connection, DoctorSql.SETTINGS, new Binds().set(RoleSql.ROLE, role.name()));
     settings.forEach(row -> values.put(row.get(DoctorSql.NAME), row.get(DoctorSql.SETTING)));
-    this.role = role;
+    this.role = role.identifier();
     this.database = settings.get(0).get(DoctorSql.DATABASE);
     this.findings = findings;
   }
