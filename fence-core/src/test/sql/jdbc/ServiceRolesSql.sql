@@ -8,7 +8,8 @@ with services as (
   where n.nspname = 'durable' and g.grantee not in (0, c.relowner)
   union all
   select n.nspowner, 'owner' from pg_catalog.pg_namespace n where n.nspname = 'durable')
-select s.service, r.rolname, r.rolconnlimit, r.rolsuper or r.rolbypassrls as bypasses_rls,
+select s.service, r.rolname, pg_catalog.quote_ident(r.rolname) as identifier, r.rolconnlimit,
+  r.rolsuper or r.rolbypassrls as bypasses_rls,
   pg_catalog.pg_has_role(r.oid, 'USAGE') as is_current
 from services s join pg_catalog.pg_roles r on r.oid = s.oid
 order by s.service, r.rolname

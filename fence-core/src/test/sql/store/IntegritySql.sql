@@ -1,6 +1,8 @@
--- IntegritySql.CHECK
-select durable.integrity_problems(full_scan := :full_scan) as problems;
+-- IntegritySql.FULL_SCAN
+select durable.integrity_problems(full_scan := true) as problems;
 
 -- IntegritySql.NO_TIMEOUT
-select pg_catalog.set_config('statement_timeout', '0', true)
-where :full_scan;
+select pg_catalog.set_config('statement_timeout', '0', true);
+
+-- IntegritySql.SAMPLE
+select durable.integrity_problems(full_scan := false) as problems;

@@ -40,7 +40,7 @@ where pg_catalog.has_schema_privilege(:role::name, 'durable', p.privilege)
 ;
 
 -- RoleSql.MEMBERSHIPS
-select distinct r.rolname
+select distinct pg_catalog.quote_ident(r.rolname)
 from pg_catalog.pg_roles r
   cross join pg_catalog.pg_roles me
 where me.rolname = :role

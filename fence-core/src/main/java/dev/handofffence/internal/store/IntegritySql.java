@@ -1,7 +1,7 @@
 package dev.handofffence.internal.store;
 
+import static dev.handofffence.internal.sql.Columns.named;
 import static org.jooq.impl.DSL.inline;
-import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 
 import dev.handofffence.generated.Routines;
@@ -14,7 +14,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import org.jooq.Field;
-import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
 /**
@@ -22,34 +21,30 @@ import org.jooq.impl.SQLDataType;
  * database, and schema changes that hide jobs from workers.
  */
 public final class IntegritySql {
-  private static final Param<Boolean> FULL_SCAN = param("full_scan", SQLDataType.BOOLEAN);
-  private static final Field<String[]> PROBLEMS =
-      Routines.integrityProblems(FULL_SCAN).as("problems");
-  private static final Statement CHECK = Statement.ofRows(select(PROBLEMS));
+  private static final Field<String[]> PROBLEMS = named("problems", SQLDataType.CLOB.array());
+  private static final Statement SAMPLE = query(false);
+  private static final Statement FULL_SCAN = query(true);
 
   /** Disables the role's statement timeout, which may be too short for a full scan. */
   private static final Statement NO_TIMEOUT =
-      Statement.of(
-          select(SessionSettings.setLocally("statement_timeout", inline("0"))).where(FULL_SCAN));
+      Statement.of(select(SessionSettings.setLocally("statement_timeout", inline("0"))));
 
   private IntegritySql() {}
 
+  private static Statement query(boolean fullScan) {
+    return Statement.ofRows(select(Routines.integrityProblems(inline(fullScan)).as(PROBLEMS)));
+  }
+
   /** Checks the system catalog and a sample of the unfinished jobs. */
   public static List<String> sample(Connection connection) throws SQLException {
-    return problems(connection, false);
+    return List.of(RoundTrip.query(connection, SAMPLE).single().get(PROBLEMS));
   }
 
   /** Checks the system catalog and all jobs. */
   public static List<String> fullScan(Connection connection) throws SQLException {
-    return problems(connection, true);
-  }
-
-  private static List<String> problems(Connection connection, boolean fullScan)
-      throws SQLException {
-    Binds binds = new Binds().set(FULL_SCAN, fullScan);
     return List.of(
-        RoundTrip.execute(connection, Script.of(NO_TIMEOUT, CHECK), binds)
-            .of(CHECK)
+        RoundTrip.execute(connection, Script.of(NO_TIMEOUT, FULL_SCAN), new Binds())
+            .of(FULL_SCAN)
             .single()
             .get(PROBLEMS));
   }

@@ -237,14 +237,19 @@ final class Shop implements AutoCloseable {
         .anyMatch(c -> c.order() >= fromOrder && Payments.contractOf(c.order()).equals(contract));
   }
 
-  /** Lookups must settle their jobs, unless a second attempt is unanswered and is not found. */
+  /**
+   * Lookups must settle their jobs, unless the one repeat that {@code ruledOut} permits is
+   * unanswered and is not found.
+   */
   private boolean isIdle() {
     return db.fetch(
             """
             SELECT 1 FROM durable.work_state w
             WHERE state IN ('ready', 'leased') OR state = 'suspended' AND contract_name = 'lookup'
               AND (reason = 'not_found' AND needs_attention
-                   AND (SELECT count(*) FROM durable.permit p WHERE p.work_id = w.work_id) > 1) IS NOT TRUE
+                   AND EXISTS (SELECT FROM durable.outcome o JOIN durable.permit p USING (scope_key, work_id)
+                               WHERE o.work_id = w.work_id AND o.kind = 'absent'
+                                 AND p.granted_at > o.recorded_at AND p.state = 'unresolved')) IS NOT TRUE
             UNION ALL SELECT 1 FROM durable.completion_event
             """)
         .isEmpty();

@@ -85,8 +85,7 @@ record Confirmations(Shop shop) {
     shop.journal.count("failovers with known workers, " + outcome);
     if (failover.hasIntactSends() != isConfirmed
         || failover.acknowledgedAt().isPresent() != (isConfirmed && isDeclared)) {
-      throw new AssertionError(
-          Journal.VIOLATION + "a wrong conclusion, " + outcome + ": " + failover);
+      throw shop.journal.abort("a wrong conclusion from the workers: " + outcome + ", " + failover);
     }
     shop.database.clock.advance(Duration.ofMinutes(1)); // ends the wait for the workers
     shop.runWorker();

@@ -243,13 +243,13 @@ final class Failovers {
   FailoverView latest() {
     return shop.operator().failovers().list().stream()
         .findFirst()
-        .orElseThrow(() -> new AssertionError(Journal.VIOLATION + "a failover was not detected"));
+        .orElseThrow(() -> shop.journal.abort("a failover was not detected"));
   }
 
   private FailoverView latestUnacknowledged() {
     FailoverView failover = latest();
     if (failover.acknowledgedAt().isPresent()) {
-      throw new AssertionError(Journal.VIOLATION + "a failover was not reported");
+      throw shop.journal.abort("a failover was not detected: the last one is old");
     }
     return failover;
   }

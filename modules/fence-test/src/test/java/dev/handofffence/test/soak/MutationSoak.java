@@ -1,12 +1,14 @@
 package dev.handofffence.test.soak;
 
-import static java.util.Objects.requireNonNull;
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.assertj.core.api.Assertions.fail;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -16,9 +18,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Verifies that the soak test ({@link LedgerSoak}) can find bugs. Each {@link Mutation} adds a
- * deliberate bug to the library, and one of several {@linkplain Round rounds} must detect it. To
- * run only some mutations, set {@code -Dsoak.mutation} to a regular expression that matches their
- * names.
+ * deliberate bug to the library, and one of several {@linkplain Round rounds} must report the
+ * violation that it names. No other failure counts. To run only some mutations, set {@code
+ * -Dsoak.mutation} to a regular expression that matches their names.
  */
 @Timeout(value = 3, unit = TimeUnit.HOURS)
 class MutationSoak {
@@ -40,22 +42,24 @@ class MutationSoak {
 
   @ParameterizedTest
   @EnumSource
-  void mutation_failsTheRound(Mutation mutation, @TempDir Path classes) throws Exception {
+  void mutation_causesItsViolation(Mutation mutation, @TempDir Path classes) throws Exception {
     assumeTrue(
         mutation.name().matches(System.getProperty("soak.mutation", ".*")),
         "not selected by -Dsoak.mutation");
-    Throwable failure = null;
-    for (int round = 0; round < MAX_ROUNDS && failure == null; round++) {
+    List<String> otherFailures = new ArrayList<>();
+    for (int round = 0; round < MAX_ROUNDS; round++) {
       Path directory = Files.createDirectory(classes.resolve("round" + round));
-      failure = catchThrowable(mutation.simulation(directory, SEED + round)::run);
+      Throwable failure = catchThrowable(mutation.simulation(directory, SEED + round)::run);
+      if (failure != null) {
+        Set<String> violations = Journal.violationsOf(failure);
+        String result = "round " + round + ": " + (violations.isEmpty() ? failure : violations);
+        Simulation.report(mutation + ", " + result);
+        if (violations.contains(mutation.violation)) {
+          return;
+        }
+        otherFailures.add(result);
+      }
     }
-    assertThat(failure).as("%s", mutation).hasMessageStartingWith(Journal.VIOLATION);
-    Simulation.report(
-        mutation
-            + ": "
-            + String.valueOf(requireNonNull(failure).getMessage())
-                .lines()
-                .findFirst()
-                .orElseThrow());
+    fail("%s never caused '%s'. Other failures: %s", mutation, mutation.violation, otherFailures);
   }
 }

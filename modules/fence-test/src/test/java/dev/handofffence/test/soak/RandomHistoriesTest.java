@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.testing.Seed;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -25,5 +28,20 @@ class RandomHistoriesTest {
   @EnumSource
   void mutation_quotesTheCurrentSource(Mutation mutation) throws IOException {
     assertThat(mutation.isApplicable()).as("the text that %s replaces exists", mutation).isTrue();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void mutation_namesAViolationThatTheOracleReports(Mutation mutation) throws IOException {
+    StringBuilder oracle = new StringBuilder();
+    try (var files = Files.list(Path.of("src/test/java/dev/handofffence/test/soak"))) {
+      for (Path file : files.filter(each -> !each.endsWith("Mutation.java")).toList()) {
+        oracle.append(Files.readString(file));
+      }
+    }
+    boolean isReported =
+        Pattern.compile('"' + Pattern.quote(mutation.violation) + "[\":]").matcher(oracle).find();
+
+    assertThat(isReported).as("the oracle reports '%s'", mutation.violation).isTrue();
   }
 }

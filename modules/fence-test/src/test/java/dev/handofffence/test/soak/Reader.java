@@ -52,13 +52,13 @@ record Reader(Shop shop) {
     shop.journal.require(
         after.work().effect() == before.work().effect(),
         order,
-        command + " changed the effect that was read");
+        "a command changed the effect that was read: " + command);
     Optional<Instant> window = before.work().repeatUntil();
     if (window.isPresent() && after.work().repeatUntil().isPresent()) {
       shop.journal.require(
           window.equals(after.work().repeatUntil()),
           order,
-          command + " changed the idempotency window that was read");
+          "a command changed the idempotency window that was read: " + command);
     }
   }
 

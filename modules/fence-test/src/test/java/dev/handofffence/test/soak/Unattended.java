@@ -112,7 +112,7 @@ record Unattended(Shop shop) {
     long alerted = Math.round(alerts.value(Alerts.JOBS, deployment.name));
     if (alerted != counted.size()) {
       shop.journal.fail(
-          "the alert counts %d jobs of %s, but %d need a person: %s"
+          "an alert is wrong: it counts %d jobs of %s, but %d need a person: %s"
               .formatted(
                   alerted,
                   deployment.name,
@@ -144,7 +144,7 @@ record Unattended(Shop shop) {
   }
 
   private void requireAlert(boolean fires, Order order, String kind) {
-    shop.journal.require(fires, order, kind + " job raises no lasting alert");
+    shop.journal.require(fires, order, "no lasting alert: " + kind + " job");
   }
 
   private void leave(Order order, String reason) {
