@@ -117,6 +117,21 @@ public final class CitusNode {
     execute(superuser(), "ALTER DATABASE " + database + " ALLOW_CONNECTIONS " + allowed);
   }
 
+  /** Makes a role prove its password from now on. Returns when new sessions need it. */
+  public void requirePassword(String role) {
+    execute(
+        superuser(),
+        """
+        DO $$ BEGIN
+          EXECUTE format($copy$COPY (SELECT) TO PROGRAM 'cat > /dev/null; sed -i "1i host all %s all scram-sha-256" %%s'$copy$,
+                         current_setting('hba_file'));
+          PERFORM pg_reload_conf();
+        END $$
+        """
+            .formatted(role));
+    await("the refusal of " + role, () -> !acceptsConnections(dataSource("postgres", role)));
+  }
+
   /**
    * Crashes the server and waits until it has recovered. The method sends SIGKILL to one backend
    * process. PostgreSQL then terminates the other backends, discards its shared memory and replays
@@ -130,7 +145,7 @@ public final class CitusNode {
     } catch (SQLException e) {
       throw new IllegalStateException("Cannot crash " + address(), e);
     }
-    await("the recovery of " + address(), this::acceptsConnections);
+    await("the recovery of " + address(), () -> acceptsConnections(superuser()));
   }
 
   private static void kill(Connection target) throws SQLException {
@@ -152,8 +167,8 @@ public final class CitusNode {
     }
   }
 
-  private boolean acceptsConnections() {
-    try (Connection connection = superuser().getConnection()) {
+  private static boolean acceptsConnections(DataSource source) {
+    try (Connection connection = source.getConnection()) {
       return isAlive(connection);
     } catch (SQLException e) {
       return false;
