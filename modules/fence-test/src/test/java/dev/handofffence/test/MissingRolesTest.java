@@ -7,6 +7,7 @@ import dev.handofffence.postgres.LocalPostgres;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.DriverManager;
 import java.util.List;
 import java.util.Map;
 import org.jooq.SQLDialect;
@@ -30,7 +31,7 @@ class MissingRolesTest {
   @ValueSource(
       strings = {
         "GRANT SELECT, INSERT, UPDATE (id) ON payout TO shop_runtime",
-        "CREATE POLICY everything ON payout TO \"Back-Office\" USING (true)",
+        "CREATE POLICY everything ON payout TO \"O'Neil \"\"{0}?\\@back-office.iam\" USING (true)",
         "ALTER TABLE payout OWNER TO shop_owner",
         "GRANT CONNECT ON DATABASE shop TO shop_reports"
       })
@@ -47,12 +48,25 @@ class MissingRolesTest {
 
   @Test
   void existingServer_isRefusedWithTheRemedy() {
-    Server existing =
-        new ExternalServer(
-            POSTGRES.jdbcUrl("postgres", "postgres") + "&password=" + POSTGRES.password());
+    try (LocalPostgres other = LocalPostgres.launch(Map.of())) {
+      Server existing =
+          new ExternalServer(
+              other.jdbcUrl("postgres", "postgres") + "&password=" + other.password());
 
-    assertThatThrownBy(() -> migrate(existing, "GRANT SELECT ON payout TO auditor"))
-        .hasMessageContainingAll("\"auditor\" does not exist", "Create it", "FENCE_TEST_JDBC_URL");
+      assertThatThrownBy(() -> migrate(existing, "GRANT SELECT ON payout TO auditor"))
+          .hasMessageContainingAll(
+              "\"auditor\" does not exist", "Create it", "FENCE_TEST_JDBC_URL");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"postgres", "fence_test_application"})
+  void temporaryServer_refusesThePasswordOfExistingServers(String role) throws IOException {
+    migrate(new EmbeddedServer(POSTGRES), "SELECT 1").close();
+    String url = POSTGRES.jdbcUrl("postgres", role) + "&password=only-for-tests";
+
+    assertThatThrownBy(() -> DriverManager.getConnection(url).close())
+        .hasMessageContaining("password authentication failed");
   }
 
   private TestDatabase migrate(Server server, String statement) throws IOException {
