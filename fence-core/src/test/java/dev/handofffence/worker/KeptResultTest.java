@@ -147,6 +147,13 @@ class KeptResultTest {
   }
 
   @Test
+  void reconcilersSuccess_isRecorded_ifTheJobIsOlderThanItsContractsResultType() {
+    var older = WorkContract.of("ship.string", String.class, Void.class, RECONCILE_BEFORE_RETRY);
+
+    assertThat(deliver(Source.RECONCILER, older, contract(String.class), "1Z").result()).isEmpty();
+  }
+
+  @Test
   void payloadWhoseCopyDiffers_isStillRefused() {
     var contract = WorkContract.of("ship", Label.class, Void.class, RECONCILE_BEFORE_RETRY);
 
@@ -182,7 +189,11 @@ class KeptResultTest {
 
   /** Runs a job whose success is reported by the source, and returns it. */
   private <R> Work<String, R> deliver(Source source, Class<R> type, R result) {
-    WorkContract<String, R> contract = contract(type);
+    return deliver(source, contract(type), contract(type), result);
+  }
+
+  private <R> Work<String, R> deliver(
+      Source source, WorkContract<String, ?> enqueued, WorkContract<String, R> contract, R result) {
     Evidence<R> applied = Evidence.applied(result).reference("op-1");
     Evidence<R> found =
         source == Source.RECONCILER
@@ -198,7 +209,7 @@ class KeptResultTest {
                     .alwaysAuthorized()
                     .send(work -> exit)
                     .reconcile(Declarations.LOOKUP_DELAY, (work, cancellation) -> found));
-    UUID id = queue.enqueueAndCommit(contract.request("parcel", "")).workId();
+    UUID id = queue.enqueueAndCommit(enqueued.request("parcel", "")).workId();
     worker.runOnce(1, Duration.ofMinutes(5));
     UUID providerKey = queue.find(contract, "parcel").orElseThrow().providerKey();
     switch (source) {
