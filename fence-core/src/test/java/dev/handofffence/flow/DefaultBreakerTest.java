@@ -74,6 +74,18 @@ class DefaultBreakerTest {
   }
 
   @Test
+  void holdOfOneScope_givesAKeyedContractNoBreakerInAnother() {
+    var contract = Store.testContract(ProviderSafety.PROVIDER_KEYED, Store.LONG_BACKOFF);
+    flow.enqueue(contract, 1, "a");
+    flow.run(contract, WorkExit.throttled("http_429", Duration.ofHours(1)));
+    flow.enqueue(contract, 5, "a", "b");
+    assertThat(flow.run(contract, WorkExit.reconcile("http_500"))).hasSize(5).containsOnly("b");
+    flow.enqueue(contract, 2, "b");
+
+    assertThat(flow.run(contract, OK)).containsExactly("b", "b");
+  }
+
+  @Test
   void failuresOfOneScope_doNotStopAnother_whichNeedsNoRow() {
     var contract = manual();
     fail(contract, 8, "a");
