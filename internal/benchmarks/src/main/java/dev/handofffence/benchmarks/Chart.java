@@ -1,50 +1,65 @@
 package dev.handofffence.benchmarks;
 
-/** Draws the measured throughput as an SVG bar chart, with a separate scale for each workload. */
+import java.util.List;
+
+/** Draws throughput as an SVG bar chart, with a separate scale for each group of bars. */
 final class Chart {
 
   private static final int ROW_HEIGHT = 20;
-  private static final int MAX_BAR_WIDTH = 480;
+  private static final int MARGIN = 16;
+  private static final int MIN_LABEL_WIDTH = 134;
+  private static final int CHARACTER_WIDTH = 7;
+
+  /** Where the longest bar of a group ends. */
+  private static final int BAR_END = 630;
+
   private static final String DOCUMENT =
       """
       <svg xmlns="http://www.w3.org/2000/svg" width="720" height="%d" font-family="sans-serif" font-size="13" fill="#1f2328">
       <rect width="100%%" height="100%%" rx="6" fill="#fff"/>
-      <text x="16" y="26">Jobs per second; higher is better. Each workload has its own scale.</text>
+      <text x="16" y="26">%s</text>
       %s</svg>
       """;
 
+  record Bar(String label, double rate) {}
+
+  record Group(String title, List<Bar> bars) {}
+
   private Chart() {}
 
-  static String svg(Report report) {
+  static String svg(String caption, List<Group> groups) {
+    int labelWidth =
+        groups.stream()
+            .flatMap(group -> group.bars.stream())
+            .mapToInt(bar -> bar.label.length() * CHARACTER_WIDTH)
+            .reduce(MIN_LABEL_WIDTH, Math::max);
+    int barStart = MARGIN + labelWidth;
     var body = new StringBuilder();
     int y = 26;
-    for (Workload workload : report.workloads()) {
+    for (Group group : groups) {
       y += ROW_HEIGHT + 12;
       body.append(
-          Report.format("<text x='16' y='%d' font-weight='bold'>%s</text>\n", y, workload.title));
-      double max =
-          workload.libraries().stream()
-              .mapToDouble(library -> report.median(workload, library, Sample::jobsPerSecond))
-              .max()
-              .orElseThrow();
-      for (Library library : workload.libraries()) {
+          Report.format("<text x='16' y='%d' font-weight='bold'>%s</text>\n", y, group.title));
+      double max = group.bars.stream().mapToDouble(Bar::rate).max().orElse(0);
+      for (Bar bar : group.bars) {
         y += ROW_HEIGHT;
-        double rate = report.median(workload, library, Sample::jobsPerSecond);
-        double width = MAX_BAR_WIDTH * rate / max;
+        double width = (BAR_END - barStart) * bar.rate / max;
         body.append(
             Report.format(
                 """
-            <g transform="translate(150 %d)"><text x="-134">%s</text>
+            <g transform="translate(%d %d)"><text x="%d">%s</text>
             <rect y="-12" width="%.0f" height="15" fill="%s"/><text x="%.0f" dx="6">%,.0f</text></g>
             """,
+                barStart,
                 y,
-                library.title,
+                -labelWidth,
+                bar.label,
                 width,
-                library == Library.FENCE ? "#0969da" : "#8c959f",
+                bar.label.startsWith(Library.FENCE.title) ? "#0969da" : "#8c959f",
                 width,
-                rate));
+                bar.rate));
       }
     }
-    return Report.format(DOCUMENT, y + ROW_HEIGHT, body);
+    return Report.format(DOCUMENT, y + ROW_HEIGHT, caption, body);
   }
 }

@@ -18,19 +18,22 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 /**
- * Runs the benchmark's jobs on db-scheduler, another job queue library. This class uses
+ * Runs the benchmark's jobs on db-scheduler, another job queue library. When tuned, it uses
  * lock-and-fetch polling, which is db-scheduler's strategy for high throughput.
  */
-final class DbSchedulerQueue implements JobQueue {
+class DbSchedulerQueue implements JobQueue {
 
   private static final ThreadLocal<Connection> TRANSACTION = new ThreadLocal<>();
 
   private final Shop shop;
+  private final Settings settings;
   private final Task<String> task;
   private final SchedulerClient client;
+  private volatile Runnable wakeWorker = () -> {};
 
-  DbSchedulerQueue(Shop shop) {
+  DbSchedulerQueue(Shop shop, Settings settings) {
     this.shop = shop;
+    this.settings = settings;
     this.task =
         shop.workload == Workload.FAILING
             ? Tasks.custom("charge", String.class).execute((job, context) -> fail(shop, job))
@@ -77,23 +80,39 @@ final class DbSchedulerQueue implements JobQueue {
   }
 
   @Override
+  public String unfinishedJobs() {
+    return "SELECT 1 FROM scheduled_tasks";
+  }
+
+  @Override
   public AutoCloseable startWorker() {
-    DSL.using(shop.pools.owner(), SQLDialect.POSTGRES).execute("ANALYZE scheduled_tasks");
-    Scheduler scheduler =
-        Scheduler.create(shop.pool, task)
-            .threads(shop.workload.concurrency())
-            // The lower and upper limits for fetched jobs, as multiples of the thread count.
-            .pollUsingLockAndFetch(1, 4)
-            .pollingInterval(Duration.ofMillis(100))
-            .build();
+    var builder = Scheduler.create(shop.pool, task);
+    if (settings == Settings.TUNED) {
+      DSL.using(shop.pools.owner(), SQLDialect.POSTGRES).execute("ANALYZE scheduled_tasks");
+      builder =
+          builder
+              .threads(shop.workload.concurrency())
+              // The lower and upper limits for fetched jobs, as multiples of the thread count.
+              .pollUsingLockAndFetch(1, 4)
+              .pollingInterval(Duration.ofMillis(100));
+    }
+    Scheduler scheduler = builder.build();
     scheduler.start();
+    wakeWorker = scheduler::triggerCheckForDueExecutions;
     return scheduler::stop;
   }
 
-  AutoCloseable startDefaultWorker() {
-    Scheduler scheduler = Scheduler.create(shop.pool, task).build();
-    scheduler.start();
-    return scheduler::stop;
+  /** Has the default settings, but each checkout wakes the worker, which must be in its process. */
+  static final class Woken extends DbSchedulerQueue {
+    Woken(Shop shop) {
+      super(shop, Settings.DEFAULT);
+    }
+
+    @Override
+    public void checkout(Shop shop, int order) throws SQLException {
+      super.checkout(shop, order);
+      super.wakeWorker.run();
+    }
   }
 
   private TaskInstance<String> instance(int order) {

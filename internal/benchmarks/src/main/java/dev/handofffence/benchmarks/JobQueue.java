@@ -10,6 +10,11 @@ import java.util.List;
  */
 interface JobQueue {
 
+  /** Inserts an order and enqueues its job, in one transaction if the library can do so. */
+  default void checkout(Shop shop, int order) throws SQLException {
+    shop.placeOrder(this, order);
+  }
+
   /** Enqueues one job in the caller's transaction. */
   void enqueue(Connection transaction, int order) throws SQLException;
 
@@ -18,6 +23,9 @@ interface JobQueue {
 
   /** Counts the stored jobs. Call it before a worker starts. */
   int size();
+
+  /** Returns a query that has rows until every outcome and completion callback has committed. */
+  String unfinishedJobs();
 
   AutoCloseable startWorker();
 }

@@ -4,6 +4,9 @@ package dev.handofffence.benchmarks;
 enum Library {
   FENCE("Handoff Fence"),
   DB_SCHEDULER("db-scheduler"),
+  OUTBOX("transaction-outbox"),
+  JOBRUNR("JobRunr"),
+  DBOS("DBOS"),
   JDBC("JDBC, no queue");
 
   final String title;
@@ -15,7 +18,10 @@ enum Library {
   JobQueue open(Shop shop) {
     return switch (this) {
       case FENCE -> new FenceQueue(shop);
-      case DB_SCHEDULER -> new DbSchedulerQueue(shop);
+      case DB_SCHEDULER -> new DbSchedulerQueue(shop, Settings.TUNED);
+      case OUTBOX -> new OutboxQueue(shop, Settings.TUNED);
+      case JOBRUNR -> new JobRunrQueue(shop, Settings.TUNED);
+      case DBOS -> new DbosQueue(shop, Settings.TUNED);
       case JDBC -> new MemoryQueue(shop);
     };
   }

@@ -38,7 +38,7 @@ final class ManyWorkers {
               start + TimeUnit.SECONDS.toNanos(order) / JOBS_PER_SECOND - System.nanoTime());
           producer.enqueueAll(List.of(order));
         }
-        monitor.awaitEmptyQueues();
+        monitor.awaitNoRows(FenceQueue.UNFINISHED_JOBS);
         shop.verify(jobs);
         return Report.format(
             "%d workers ran %d payments arriving at %d per second with %.1f claim statements per job.",

@@ -33,6 +33,11 @@ final class MemoryQueue implements JobQueue {
   }
 
   @Override
+  public String unfinishedJobs() {
+    return "SELECT 1 WHERE false";
+  }
+
+  @Override
   public AutoCloseable startWorker() {
     return Trial.inParallel(shop.workload.concurrency(), List.copyOf(backlog), shop::run);
   }

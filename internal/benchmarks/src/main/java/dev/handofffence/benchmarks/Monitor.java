@@ -173,15 +173,10 @@ final class Monitor implements AutoCloseable {
     return process.info().totalCpuDuration().orElse(Duration.ZERO).toNanos() / 1e6;
   }
 
-  /** Waits until all outcomes and completion callbacks have committed. */
-  void awaitEmptyQueues() throws InterruptedException {
+  /** Waits until a query from {@link JobQueue#unfinishedJobs} finds nothing. */
+  void awaitNoRows(String unfinishedJobs) throws InterruptedException {
     long start = System.nanoTime();
-    while (db.fetchOptional(
-            """
-            SELECT 1 FROM durable.dispatch UNION ALL SELECT 1 FROM durable.completion_event
-            UNION ALL SELECT 1 FROM scheduled_tasks LIMIT 1
-            """)
-        .isPresent()) {
+    while (db.fetchOptional(unfinishedJobs + " LIMIT 1").isPresent()) {
       if (System.nanoTime() - start > TimeUnit.MINUTES.toNanos(5)) {
         throw new IllegalStateException("Timed out waiting for the queue to become empty");
       }

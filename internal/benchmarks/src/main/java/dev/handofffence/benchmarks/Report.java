@@ -39,11 +39,11 @@ final class Report {
   }
 
   /** Returns the workloads whose throughput has been measured. */
-  List<Workload> workloads() {
+  private List<Workload> workloads() {
     return rounds.keySet().stream().filter(Workload::measuresThroughput).toList();
   }
 
-  double median(Workload workload, Library library, ToDoubleFunction<Sample> metric) {
+  private double median(Workload workload, Library library, ToDoubleFunction<Sample> metric) {
     return median(values(workload, library, metric));
   }
 
@@ -70,9 +70,21 @@ final class Report {
         Files.exists(page) ? Files.readString(page) : SECTION.start() + SECTION.end() + "\n";
     String updated = SECTION.replace(text, markdown());
     Files.createDirectories(page.resolveSibling("images"));
-    Files.writeString(page.resolveSibling(chart), Chart.svg(this));
+    Files.writeString(page.resolveSibling(chart), svg());
     Files.writeString(page, updated);
     Summary.update(page);
+  }
+
+  private String svg() {
+    List<Chart.Group> groups = new ArrayList<>();
+    for (Workload workload : workloads()) {
+      List<Chart.Bar> bars = new ArrayList<>();
+      for (Library library : workload.libraries()) {
+        bars.add(new Chart.Bar(library.title, median(workload, library, Sample::jobsPerSecond)));
+      }
+      groups.add(new Chart.Group(workload.title, bars));
+    }
+    return Chart.svg("Jobs per second; higher is better. Each workload has its own scale.", groups);
   }
 
   private String ratios() {

@@ -131,7 +131,7 @@ final class ScenarioTrials implements AutoCloseable {
     return List.of(millis[millis.length / 2], p99(millis));
   }
 
-  private static double p99(double[] sorted) {
+  static double p99(double[] sorted) {
     return sorted[(int) Math.ceil(0.99 * sorted.length) - 1];
   }
 

@@ -10,6 +10,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.jooq.ConnectionRunnable;
 import org.jooq.DSLContext;
@@ -30,6 +31,13 @@ final class Shop implements AutoCloseable {
   static final int CUSTOMERS = 1000;
 
   private static final int STEADY_JOBS_PER_SECOND = 5;
+
+  private static final String RECORD_EFFECTS =
+      """
+      UPDATE orders SET paid = job.paid
+      FROM (SELECT id, bool_or(effect = 'YES') AS paid FROM unnest(?::int[], ?::text[]) AS j (id, effect) GROUP BY id) job
+      WHERE orders.id = job.id
+      """;
 
   final Pools pools;
   final DataSource pool;
@@ -52,6 +60,7 @@ final class Shop implements AutoCloseable {
   private final Map<Integer, Integer> failures = new ConcurrentHashMap<>();
   private volatile long measurementStartNanos;
   private volatile int readsBeforeUpdate;
+  private volatile IntConsumer onCommit = order -> {};
   private volatile IntConsumer onCharge = order -> {};
 
   Shop(Pools pools, Workload workload, int jobs) {
@@ -93,13 +102,26 @@ final class Shop implements AutoCloseable {
   void placeOrder(JobQueue queue, int order) {
     inTransaction(
         connection -> {
-          if (isDistributed) {
-            execute(connection, "INSERT INTO orders VALUES (?, ?)", order % CUSTOMERS, order);
-          } else {
-            execute(connection, "INSERT INTO orders VALUES (?)", order);
-          }
+          insertOrder(connection, order);
           queue.enqueue(connection, order);
         });
+    orderCommitted(order);
+  }
+
+  void insertOrder(Connection connection, int order) throws SQLException {
+    if (isDistributed) {
+      execute(connection, "INSERT INTO orders VALUES (?, ?)", order % CUSTOMERS, order);
+    } else {
+      execute(connection, "INSERT INTO orders VALUES (?)", order);
+    }
+  }
+
+  void orderCommitted(int order) {
+    onCommit.accept(order);
+  }
+
+  void onCommit(IntConsumer listener) {
+    onCommit = listener;
   }
 
   /**
@@ -192,6 +214,25 @@ final class Shop implements AutoCloseable {
     }
   }
 
+  /** Writes the effects of several jobs to their orders, with one statement unless on Citus. */
+  void recordEffects(Connection connection, int[] orders, String[] effects) throws SQLException {
+    if (isDistributed) {
+      // The orders are on different data nodes, and each statement must name its customer.
+      for (int i = 0; i < orders.length; i++) {
+        if (effects[i].equals("YES")) {
+          markPaid(connection, orders[i]);
+        }
+      }
+      return;
+    }
+    IntStream.of(orders).forEach(this::stopTimer);
+    try (var statement = connection.prepareStatement(RECORD_EFFECTS)) {
+      statement.setObject(1, orders);
+      statement.setObject(2, effects);
+      statement.execute();
+    }
+  }
+
   /**
    * Starts measuring a job's latency. This method first waits for {@link #startMeasurement}, so
    * that the worker's startup time is not measured.
@@ -263,7 +304,7 @@ final class Shop implements AutoCloseable {
     }
   }
 
-  private void inTransaction(ConnectionRunnable body) {
+  void inTransaction(ConnectionRunnable body) {
     if (workload.usesSpring()) {
       springTransactions.executeWithoutResult(
           status ->

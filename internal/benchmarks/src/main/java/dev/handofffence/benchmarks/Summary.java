@@ -4,33 +4,56 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The table in performance.md. Its figures are copied from the tables in benchmarks.md, so the two
- * pages agree even if a run measures only one scenario.
+ * The chart and the tables in performance.md. Their figures are copied from the tables in
+ * benchmarks.md, so the two pages agree even if a run measures only one scenario. What has not been
+ * measured is left out.
  */
 final class Summary {
 
   static final Section SECTION = new Section("summary");
+  static final String CHART = "images/payments.svg";
 
   private static final String PAID = "Orders paid per second";
+  private static final String RATE = "Jobs/s";
+  private static final String CPU = "Database CPU per payment (ms)";
+  private static final String SERVER_CPU = "Server CPU (ms/job)";
 
+  private static final Source PEERS = new Source(PeerThroughput.SECTION, "");
+
+  /** The payment under full load, preferably from the table that has every library. */
+  private static final List<Source> FULL_LOAD = List.of(PEERS, Source.of(Workload.PAYMENT));
+
+  /** No row may be a win that comes from more threads, such as those of the "defaults" tables. */
   private static final List<Row> ROWS =
       List.of(
-          scenario("A request enqueues a payment", Scenario.CHECKOUT),
+          new Row(
+              "200 ms provider, a concurrency of 200 on both",
+              PAID,
+              RATE,
+              List.of(Source.of(Workload.SLOW_PROVIDER))),
+          new Row("Full load", PAID, RATE, FULL_LOAD),
+          new Row("Full load", "p99 of a payment (ms)", "p99 (ms)", FULL_LOAD),
+          new Row("Full load", CPU, SERVER_CPU, FULL_LOAD),
+          new Row(
+              "Full load, batch callback",
+              PAID,
+              RATE,
+              List.of(
+                  new Source(
+                      PeerThroughput.SECTION, "", PeerThroughput.Entrant.FENCE_BATCH.title()),
+                  Source.of(Workload.BATCH_PAYMENT))),
           new Row(
               "Light load: five payments per second",
-              "Database CPU per payment (ms)",
-              Report.SECTION,
-              "| ",
-              "Server CPU (ms/job)"),
-          scenario("Default settings, slow provider", Scenario.DEFAULTS_10MS),
-          scenario("Default settings, slow completion callback", Scenario.SLOW_CALLBACK),
-          workload("Full load", Workload.PAYMENT),
-          workload("Full load, provider without idempotency keys", Workload.KEYLESS_PAYMENT),
-          workload("Full load, batch callback", Workload.BATCH_PAYMENT));
+              CPU,
+              SERVER_CPU,
+              List.of(new Source(Report.SECTION, ""))),
+          Row.of("Default settings, slow completion callback", Scenario.SLOW_CALLBACK),
+          Row.of("A request enqueues a payment", Scenario.CHECKOUT));
 
   private Summary() {}
 
@@ -38,52 +61,113 @@ final class Summary {
   static void update(Path page) throws IOException {
     Path summary = page.resolveSibling("performance.md");
     if (page.endsWith("benchmarks.md") && Files.exists(summary)) {
-      Files.writeString(
-          summary, SECTION.replace(Files.readString(summary), markdown(Files.readString(page))));
+      String details = Files.readString(page);
+      Files.createDirectories(page.resolveSibling("images"));
+      Files.writeString(page.resolveSibling(CHART), chart(details));
+      Files.writeString(summary, SECTION.replace(Files.readString(summary), markdown(details)));
     }
+  }
+
+  static String chart(String details) {
+    List<Chart.Bar> bars =
+        FULL_LOAD.stream()
+            .map(source -> bars(details, source))
+            .filter(found -> !found.isEmpty())
+            .findFirst()
+            .orElse(List.of());
+    return Chart.svg(
+        PAID + "; higher is better.",
+        List.of(new Chart.Group("Full load, with a provider that responds immediately", bars)));
+  }
+
+  private static List<Chart.Bar> bars(String details, Source source) {
+    return Stream.of(PeerThroughput.Entrant.values())
+        .map(PeerThroughput.Entrant::title)
+        .flatMap(
+            title ->
+                source
+                    .figure(details, title, RATE)
+                    .map(rate -> new Chart.Bar(title, Double.parseDouble(rate.replace(",", ""))))
+                    .stream())
+        .toList();
   }
 
   static String markdown(String details) {
-    return "| Situation | Measure | Handoff Fence | db-scheduler |\n| --- | --- | ---: | ---: |\n"
-        + ROWS.stream().map(row -> row.markdown(details)).collect(Collectors.joining());
+    return "![Orders paid per second under full load, by library]("
+        + CHART
+        + ")\n\n"
+        + "| Situation | Measure | Handoff Fence | db-scheduler |\n| --- | --- | ---: | ---: |\n"
+        + ROWS.stream().flatMap(row -> row.markdown(details).stream()).collect(Collectors.joining())
+        + delays(details);
   }
 
-  private static Row scenario(String situation, Scenario scenario) {
-    String column = scenario.kind.columns.get(0);
-    return new Row(situation, column, new Section(scenario.key()), "| ", column);
+  private static String delays(String details) {
+    String table =
+        PeerDelay.SECTION
+            .read(details)
+            .lines()
+            .filter(line -> line.startsWith("|"))
+            .map(line -> line + "\n")
+            .collect(Collectors.joining());
+    return table.isEmpty()
+        ? ""
+        : "\nThe delay from the commit of an order to its charge, with default settings and light load:\n\n"
+            + table;
   }
 
-  private static Row workload(String situation, Workload workload) {
-    return new Row(situation, PAID, Report.SECTION, "| " + workload.title + " | ", "Jobs/s");
-  }
+  /**
+   * Rows of a table in benchmarks.md.
+   *
+   * @param prefix the cells before the library's name
+   * @param fence the name of the row that stands for Handoff Fence
+   */
+  private record Source(Section section, String prefix, String fence) {
 
-  /** A row of the summary. In the detailed table, {@code prefix} precedes the library's name. */
-  private record Row(
-      String situation, String measure, Section section, String prefix, String column) {
-
-    String markdown(String details) {
-      return Report.format(
-          "| %s | %s | %s | %s |\n",
-          situation,
-          measure,
-          figure(details, Library.FENCE),
-          figure(details, Library.DB_SCHEDULER));
+    Source(Section section, String prefix) {
+      this(section, prefix, Library.FENCE.title);
     }
 
-    private String figure(String details, Library library) {
+    static Source of(Workload workload) {
+      return new Source(Report.SECTION, workload.title + " | ");
+    }
+
+    Optional<String> figure(String details, String library, String column) {
       for (String table : section.read(details).split("\\n\\r?\\n", -1)) {
         List<String> lines = table.lines().toList();
         for (String line : lines) {
-          if (line.startsWith(prefix + library.title + " |")) {
-            return cells(line).get(cells(lines.get(0)).indexOf(column));
+          if (line.startsWith("| " + prefix + library + " |")) {
+            return Optional.of(cells(line).get(cells(lines.get(0)).indexOf(column)));
           }
         }
       }
-      return "not measured";
+      return Optional.empty();
     }
 
     private static List<String> cells(String line) {
       return Stream.of(line.split("\\|", -1)).map(String::strip).toList();
+    }
+  }
+
+  /** A row of the summary. Both of its figures come from the first source that has them. */
+  private record Row(String situation, String measure, String column, List<Source> sources) {
+
+    static Row of(String situation, Scenario scenario) {
+      String column = scenario.kind.columns.get(0);
+      return new Row(
+          situation, column, column, List.of(new Source(new Section(scenario.key()), "")));
+    }
+
+    Optional<String> markdown(String details) {
+      for (Source source : sources) {
+        Optional<String> fence = source.figure(details, source.fence, column);
+        Optional<String> peer = source.figure(details, Library.DB_SCHEDULER.title, column);
+        if (fence.isPresent() && peer.isPresent()) {
+          return Optional.of(
+              Report.format(
+                  "| %s | %s | %s | %s |\n", situation, measure, fence.get(), peer.get()));
+        }
+      }
+      return Optional.empty();
     }
   }
 }

@@ -44,7 +44,7 @@ final class Trial {
       Sample sample;
       try (worker;
           producers) {
-        sample = measure(shop, monitor, jobs);
+        sample = measure(shop, queue, monitor, jobs);
       }
       shop.verify(jobs);
       if (workload == Workload.ENQUEUE) {
@@ -65,7 +65,8 @@ final class Trial {
     };
   }
 
-  private static Sample measure(Shop shop, Monitor monitor, int jobs) throws InterruptedException {
+  private static Sample measure(Shop shop, JobQueue queue, Monitor monitor, int jobs)
+      throws InterruptedException {
     shop.awaitFirstJob();
     awaitIdleJvm();
     HEAP_POOLS.forEach(MemoryPoolMXBean::resetPeakUsage);
@@ -77,7 +78,7 @@ final class Trial {
     shop.startMeasurement();
     shop.awaitLastJob();
     if (shop.workload != Workload.ENQUEUE) {
-      monitor.awaitEmptyQueues();
+      monitor.awaitNoRows(queue.unfinishedJobs());
     }
     double seconds = (System.nanoTime() - start) / 1e9;
     jvmCpu = Monitor.cpuMillis(ProcessHandle.current()) - jvmCpu;

@@ -4,9 +4,10 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The workloads that the benchmarks measure. Every library runs them with the same application SQL.
- * In the "Whole payment" workloads, each job authorizes the charge, calls the provider and marks
- * the order as paid. Each completion callback handles one job, except in {@link #BATCH_PAYMENT}.
+ * The workloads that the benchmarks measure. In the "Whole payment" workloads, each job authorizes
+ * the charge, calls the provider and marks the order as paid. Every library runs the same
+ * application SQL, except that the callback of {@link #BATCH_PAYMENT} marks several orders with one
+ * statement.
  */
 enum Workload {
   PAYMENT("Whole payment", 6_000),
@@ -83,7 +84,7 @@ enum Workload {
 
   List<Library> libraries() {
     return this == PAYMENT || this == SLOW_PROVIDER
-        ? List.of(Library.values())
+        ? List.of(Library.FENCE, Library.DB_SCHEDULER, Library.JDBC)
         : List.of(Library.FENCE, Library.DB_SCHEDULER);
   }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -105,9 +106,13 @@ class ReportTest {
 
   @Test
   void publishedSummary_agreesWithThePublishedDetails() throws IOException {
+    String details = Files.readString(DOCS.resolve("benchmarks.md"));
+
     assertThat(Summary.SECTION.read(Files.readString(DOCS.resolve("performance.md"))))
-        .isEqualToIgnoringNewLines(
-            Summary.markdown(Files.readString(DOCS.resolve("benchmarks.md"))));
+        .isEqualToIgnoringNewLines(Summary.markdown(details));
+    assertThat(DOCS.resolve(Summary.CHART))
+        .content()
+        .isEqualToIgnoringNewLines(Summary.chart(details));
   }
 
   @Test
@@ -140,6 +145,7 @@ class ReportTest {
   void write_updatesTheSummaryAndLeavesNoStaleFigure(@TempDir Path directory) throws IOException {
     Path details = Files.copy(DOCS.resolve("benchmarks.md"), directory.resolve("benchmarks.md"));
     Path summary = Files.copy(DOCS.resolve("performance.md"), directory.resolve("performance.md"));
+    ScenarioRun.write(details, PeerThroughput.SECTION, "");
     report.addRound(
         Workload.BATCH_PAYMENT, Map.of(Library.FENCE, sample(7), Library.DB_SCHEDULER, sample(9)));
 
@@ -147,9 +153,34 @@ class ReportTest {
 
     assertThat(summary)
         .content()
+        .contains("| Full load, batch callback | Orders paid per second | 7 | 9 |")
+        .doesNotContain("| Full load |");
+  }
+
+  @Test
+  void peers_reachTheChartAndTheSummary(@TempDir Path directory) throws IOException {
+    Path details = Files.copy(DOCS.resolve("benchmarks.md"), directory.resolve("benchmarks.md"));
+    Path summary = Files.copy(DOCS.resolve("performance.md"), directory.resolve("performance.md"));
+    Map<PeerThroughput.Entrant, Sample> round = new EnumMap<>(PeerThroughput.Entrant.class);
+    for (var entrant : PeerThroughput.Entrant.values()) {
+      round.put(entrant, sample(1_000.0 * (round.size() + 1)));
+    }
+    var delays = Map.of(PeerDelay.Entrant.WOKEN_DB_SCHEDULER, new double[] {1, 2, 9});
+
+    ScenarioRun.write(details, PeerThroughput.SECTION, PeerThroughput.table(List.of(round)) + "\n");
+    ScenarioRun.write(details, PeerDelay.SECTION, PeerDelay.table(delays) + "\n");
+
+    assertThat(details).content().contains("| DBOS | 6,000 | 2.00 | 2.00-2.00 |");
+    assertThat(summary)
+        .content()
+        .containsOnlyOnce(".svg")
         .contains(
-            "| Full load, batch callback | Orders paid per second | 7 | 9 |",
-            "| Full load | Orders paid per second | not measured | not measured |");
+            "| Full load | Orders paid per second | 1,000 | 3,000 |",
+            "| Full load, batch callback | Orders paid per second | 2,000 | 3,000 |",
+            "| db-scheduler, woken in its own process | 2.0 | 9.0 |");
+    assertThat(directory.resolve(Summary.CHART))
+        .content()
+        .contains("batch callback", "transaction-outbox", "JobRunr", "DBOS", ">6,000<");
   }
 
   private void addRound(double fence, double dbScheduler) {

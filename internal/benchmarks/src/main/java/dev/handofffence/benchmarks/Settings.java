@@ -1,0 +1,9 @@
+package dev.handofffence.benchmarks;
+
+/** How the adapter of a peer configures its library. */
+enum Settings {
+  /** The library's defaults. */
+  DEFAULT,
+  /** The settings for throughput that docs/benchmarks.md lists. */
+  TUNED
+}
