@@ -56,7 +56,7 @@ class PayloadFidelityTest {
   }
 
   @Test
-  void lossyResult_isNotStored() {
+  void lossyResult_isStoredAndReported() {
     var contract =
         WorkContract.of(name, String.class, Payloads.Fluent.class, ProviderSafety.IDEMPOTENT);
     queue.enqueueAndCommit(contract.request("k", ""));
@@ -66,7 +66,11 @@ class PayloadFidelityTest {
         .register(Body.executor(contract, work -> WorkExit.succeeded(new Payloads.Fluent(5))))
         .runOnce(1, Duration.ofMinutes(5));
 
-    assertThat(queue.find(contract, "k").orElseThrow().result()).isEmpty();
+    assertThat(queue.find(contract, "k").orElseThrow().result()).isPresent();
+    var job = store.operator().list(WorkFilter.all().contract(name), 1).get(0);
+    assertThat(store.operator().errors(job))
+        .singleElement()
+        .matches(error -> error.message().contains("result_changed"));
   }
 
   @Test
