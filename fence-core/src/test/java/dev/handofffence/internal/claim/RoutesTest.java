@@ -31,4 +31,12 @@ class RoutesTest {
     assertThat(routes.unstored(declared)).isEmpty();
     assertThat(routes.unstored(changed)).isEqualTo(changed);
   }
+
+  @Test
+  void route_isStoredOnlyOnceAndOnlyWithItsDestination() {
+    Route route = declared.get(0);
+
+    assertThat(routes.unstored(List.of(new Route(1, contract, null), route, route)))
+        .containsExactly(route);
+  }
 }

@@ -7,22 +7,28 @@ import static dev.handofffence.fixture.OperatorCommands.jobFilter;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Effect;
+import dev.handofffence.Encryption;
 import dev.handofffence.Evidence;
 import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.Declarations;
+import dev.handofffence.fixture.Keys;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.Internals;
 import dev.handofffence.internal.claim.Claim;
 import dev.handofffence.internal.lifecycle.Exit;
 import dev.handofffence.internal.reconcile.AmbiguousWork;
+import dev.handofffence.internal.reconcile.ReconciliationWriter;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.OperatorFixture;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.worker.Worker;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -30,6 +36,8 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -159,10 +167,20 @@ class LookupAnswerTest {
     assertRefused(
         fixture.operator().resolve(WorkFilter.all(), Evidence.ruledOut(), TICKET),
         Problem.RECOVERING);
+
+    fixture.finish(fixture.lease(SCOPE, store.write(CONTRACT)), Exit.UNKNOWN);
+    var both = fixture.operator().dryRun().cancel(WorkFilter.all(), TICKET).preview().jobs();
+    assertThat(
+            fixture
+                .operator()
+                .resolve(WorkFilter.exactly(both), Evidence.ruledOut(), TICKET)
+                .refused())
+        .containsEntry(Problem.RECOVERING, 2L);
   }
 
-  @Test
-  void negativeAnswer_isDiscardedIfTheAccountChangesDuringTheLookup() {
+  @ParameterizedTest
+  @CsvSource({"false, UNKNOWN", "true, YES"})
+  void accountThatChangesDuringTheLookup_letsOnlyASuccessCount(boolean isApplied, Effect expected) {
     fixture.finish(claim, Exit.UNKNOWN);
     store.change("dispatch", work, "reconcile_at = '2000-01-01', quiet_since = '2000-01-01'");
     AtomicReference<String> account = new AtomicReference<>("first");
@@ -174,13 +192,32 @@ class LookupAnswerTest {
                 Declarations.LOOKUP_DELAY,
                 (job, token) -> {
                   account.set("second");
-                  return Evidence.ruledOut();
+                  return isApplied ? Evidence.applied("receipt") : Evidence.ruledOut();
                 });
 
     store.builder().register(definition).runOnce(1, Duration.ofMinutes(5));
 
     assertThat(account).hasValue("second");
-    assertThat(effect()).isEqualTo(Effect.UNKNOWN);
+    assertThat(effect()).isEqualTo(expected);
+  }
+
+  /** The unanswered request may be the operation that could not be read. */
+  @Test
+  void rejectionBesideAnUnreadableOperation_isDiscarded() {
+    fixture.finish(claim, Exit.UNKNOWN);
+    store.change("dispatch", work, "reconcile_at = '2000-01-01', quiet_since = '2000-01-01'");
+    Evidence<String> answer =
+        Evidence.allOf(
+            List.of(Evidence.unknown(), Evidence.<String>rejected("declined").reference("op_1")));
+    var definition =
+        WorkDefinition.of(CONTRACT)
+            .execute(job -> WorkExit.succeeded("unused"))
+            .reconcile(Declarations.LOOKUP_DELAY, (job, token) -> answer);
+
+    store.builder().register(definition).runOnce(1, Duration.ofMinutes(5));
+
+    assertThat(store.dispatch(work, "lookup_result")).isEqualTo("unknown");
+    assertThat(store.database.queryValue("SELECT count(*) FROM durable.outcome")).isEqualTo("0");
   }
 
   @Test
@@ -196,6 +233,45 @@ class LookupAnswerTest {
   }
 
   @Test
+  void resultsOfSeveralOperations_areEncrypted() {
+    fixture.finish(claim, Exit.UNKNOWN);
+    store.change("dispatch", work, "reconcile_at = '2000-01-01', quiet_since = '2000-01-01'");
+    Encryption keys = new Keys().original();
+    store.workStore().encrypt(keys, TICKET);
+    WorkQueue queue =
+        WorkQueue.builder(DSL.using(store.runtime(), SQLDialect.POSTGRES)).encryption(keys).build();
+    var definition =
+        WorkDefinition.of(CONTRACT)
+            .execute(job -> WorkExit.succeeded("unused"))
+            .reconcile(Declarations.LOOKUP_DELAY, (job, token) -> paidAfterADecline("receipt"));
+
+    Worker.builder(queue)
+        .dispatcher(store.dispatcher())
+        .register(definition)
+        .runOnce(1, Duration.ofMinutes(5));
+
+    assertThat(storedResults()).isNotEmpty().doesNotContain("receipt");
+  }
+
+  @Test
+  void resultInAnotherFormat_isDroppedFromASuccess() {
+    fixture.finish(claim, Exit.UNKNOWN);
+    var bytes =
+        WorkContract.of(CONTRACT.name(), String.class, byte[].class, CONTRACT.providerSafety());
+
+    new ReconciliationWriter(Internals.identityOf(store), store.runtime(), Integer.MAX_VALUE)
+        .record(
+            claimLookup(),
+            bytes,
+            Declarations.LOOKUP_DELAY,
+            CONTRACT.destination(),
+            paidAfterADecline(new byte[] {'x'}));
+
+    assertThat(effect()).isEqualTo(Effect.YES);
+    assertThat(storedResults()).isEmpty();
+  }
+
+  @Test
   void rejectionOfAnEarlierAttempt_doesNotHideThatOfTheOpenOne() {
     fixture.finish(claim, Exit.REJECTED);
     store.change("permit", work, "reference = 'op_1'");
@@ -206,6 +282,21 @@ class LookupAnswerTest {
     lookUp(Evidence.allOf(List.of(declined.reference("op_1"), declined.reference("op_2"))));
 
     assertThat(effect()).isEqualTo(Effect.NO);
+  }
+
+  private static <R> Evidence<R> paidAfterADecline(R result) {
+    return Evidence.allOf(
+        List.of(
+            Evidence.<R>rejected("declined").reference("op_1"),
+            Evidence.applied(result).reference("op_2")));
+  }
+
+  private String storedResults() {
+    return store.database.queryValue(
+        """
+        SELECT coalesce(string_agg(encode(result, 'escape'), ''), '')
+        FROM (SELECT result FROM durable.permit UNION ALL SELECT result FROM durable.outcome) AS stored
+        """);
   }
 
   private void addWorker(UUID id, boolean isPooled, String heartbeatAge, boolean listsJob) {
