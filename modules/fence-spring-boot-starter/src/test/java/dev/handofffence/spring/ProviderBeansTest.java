@@ -53,10 +53,15 @@ class ProviderBeansTest {
 
     @Bean
     WorkDefinition<String, String> charge(StripeAccount stripe, WorkQueue queue) {
-      var params = PaymentIntentCreateParams.builder().setAmount(1999L).setCurrency("usd");
       return WorkDefinition.of(CHARGE)
           .alwaysAuthorized()
-          .sendWith(stripe.payment(params::setPaymentMethod))
+          .sendWith(
+              stripe.payment(
+                  (String method) ->
+                      PaymentIntentCreateParams.builder()
+                          .setAmount(1999L)
+                          .setCurrency("usd")
+                          .setPaymentMethod(method)))
           .onCompletion((tx, work) -> queue.enqueue(RECEIPT.request("1", "ada@example.com")));
     }
 

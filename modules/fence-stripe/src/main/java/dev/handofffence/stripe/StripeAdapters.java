@@ -44,9 +44,10 @@ public sealed interface StripeAdapters permits StripeAccount, DefaultStripeAdapt
    * succeeds or is canceled.
    *
    * @param <P> the payload type
-   * @param params returns a new builder with the amount, currency, customer and payment method.
-   *     Without a customer, the reconciler has only Stripe's search, which can lag by an hour. For
-   *     manual capture, use {@link #hold}.
+   * @param params returns a new builder with the amount, currency, customer and payment method. It
+   *     is called twice for each request, and nothing is sent if it returns the same builder
+   *     (DUR100). Without a customer, the reconciler has only Stripe's search, which can lag by an
+   *     hour. For manual capture, use {@link #hold}.
    * @return the adapter
    */
   <P> ProviderAdapter<P, String> payment(Function<P, PaymentIntentCreateParams.Builder> params);
