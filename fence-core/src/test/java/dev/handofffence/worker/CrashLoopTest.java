@@ -206,7 +206,7 @@ class CrashLoopTest {
     return Body.executor(contract, job -> WorkExit.succeeded("sent"), (job, token) -> fail());
   }
 
-  private <T> T fail() {
+  private Evidence<String> fail() {
     isDead = isFatal;
     throw new IllegalStateException("too large");
   }

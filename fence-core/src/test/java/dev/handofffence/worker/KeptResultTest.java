@@ -57,6 +57,7 @@ class KeptResultTest {
 
   record Unwritable(String tracking) {
     @JsonProperty
+    @SuppressWarnings("DoNotCallSuggester") // Jackson calls it
     String carrier() {
       throw new AssertionError("no carrier for " + tracking);
     }

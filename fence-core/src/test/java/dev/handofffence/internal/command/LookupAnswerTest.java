@@ -187,7 +187,7 @@ class LookupAnswerTest {
     var definition =
         WorkDefinition.of(CONTRACT)
             .execute(job -> WorkExit.succeeded("unused"))
-            .account(scope -> Optional.of(account.get()))
+            .account(scope -> Optional.ofNullable(account.get()))
             .reconcile(
                 Declarations.LOOKUP_DELAY,
                 (job, token) -> {

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.Bean;
@@ -104,7 +105,7 @@ class DeployedShop {
     AbstractRoutingDataSource routing =
         new AbstractRoutingDataSource() {
           @Override
-          protected Object determineCurrentLookupKey() {
+          protected @Nullable Object determineCurrentLookupKey() {
             return STORE_OF_TENANT.get(tenant());
           }
         };

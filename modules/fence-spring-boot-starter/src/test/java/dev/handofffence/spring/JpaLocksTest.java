@@ -45,6 +45,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /** Tests the guides' way to lock an entity, and shows that each of its steps is needed. */
 @Tag("slow")
+@SuppressWarnings("NullAway") // the static fields are set before the first instance exists
 class JpaLocksTest {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
