@@ -138,12 +138,13 @@ class DeployedShop {
     return WorkDefinition.of(CHARGE)
         .authorize(
             (tx, job) ->
-                db.queryForObject(
-                    "SELECT cents = ? FROM orders WHERE tenant = ? AND id = ? FOR UPDATE",
-                    Boolean.class,
-                    job.payload().cents(),
-                    tenant(),
-                    job.payload().order()))
+                Boolean.TRUE.equals(
+                    db.queryForObject(
+                        "SELECT cents = ? FROM orders WHERE tenant = ? AND id = ? FOR UPDATE",
+                        Boolean.class,
+                        job.payload().cents(),
+                        tenant(),
+                        job.payload().order())))
         .sendWith(
             stripe.payment(
                 (Charge charge) ->
