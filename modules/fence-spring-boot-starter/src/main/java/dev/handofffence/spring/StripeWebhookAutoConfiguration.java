@@ -1,13 +1,17 @@
 package dev.handofffence.spring;
 
+import com.stripe.exception.StripeException;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.stripe.StripeAccount;
 import dev.handofffence.stripe.StripeWebhook;
 import jakarta.servlet.http.HttpServletRequest;
+import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -27,6 +31,8 @@ import org.springframework.web.servlet.function.ServerResponse;
 @ConditionalOnBean({Database.class, WorkDefinition.class})
 class StripeWebhookAutoConfiguration {
 
+  private static final Logger LOG = LoggerFactory.getLogger(StripeWebhookAutoConfiguration.class);
+
   @Bean
   @Nullable RouterFunction<ServerResponse> fenceStripeWebhook(
       FenceProperties properties,
@@ -43,14 +49,29 @@ class StripeWebhookAutoConfiguration {
     return RouterFunctions.route()
         .POST(
             properties.stripe().webhookPath(),
-            request -> {
-              HttpServletRequest servlet = request.servletRequest();
-              StripeWebhook.Response response =
-                  webhook.receive(servlet.getInputStream(), servlet.getHeader("Stripe-Signature"));
-              return ServerResponse.status(response.status())
-                  .contentType(MediaType.TEXT_PLAIN)
-                  .body(response.body());
-            })
+            request -> receive(webhook, request.servletRequest()))
         .build();
+  }
+
+  /**
+   * Handles every failure itself, because Spring MVC or an exception handler of the application may
+   * answer an exception with 200. Stripe would then not send the event again.
+   */
+  private static ServerResponse receive(StripeWebhook webhook, HttpServletRequest request) {
+    try {
+      StripeWebhook.Response response =
+          webhook.receive(request.getInputStream(), request.getHeader("Stripe-Signature"));
+      return respond(response.status(), response.body());
+    } catch (IOException | RuntimeException e) {
+      // Anyone can send a body that breaks off, and must not be able to fill the log.
+      if (e instanceof RuntimeException || e.getCause() instanceof StripeException) {
+        LOG.error("Failed to handle an event from Stripe, which will send it again", e);
+      }
+      return respond(500, "FAILED");
+    }
+  }
+
+  private static ServerResponse respond(int status, String body) {
+    return ServerResponse.status(status).contentType(MediaType.TEXT_PLAIN).body(body);
   }
 }

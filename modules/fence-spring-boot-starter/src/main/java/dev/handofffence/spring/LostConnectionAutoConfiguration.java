@@ -1,0 +1,63 @@
+package dev.handofffence.spring;
+
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.sql.SQLException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
+import org.springframework.context.annotation.Bean;
+import org.springframework.core.Ordered;
+import org.springframework.web.servlet.HandlerExceptionResolver;
+import org.springframework.web.servlet.ModelAndView;
+import org.springframework.web.util.DisconnectedClientHelper;
+
+/**
+ * Keeps Spring MVC from answering 200 to a request that has lost its database connection. Spring
+ * takes that error for a client that has gone and does not log it, and version 6.2 sets no status
+ * (https://github.com/spring-projects/spring-framework/issues/34481). A webhook or an order would
+ * then be acknowledged although it was not stored.
+ */
+@AutoConfiguration(after = FenceAutoConfiguration.class)
+@ConditionalOnClass(HandlerExceptionResolver.class)
+@ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
+@ConditionalOnBean(Database.class)
+class LostConnectionAutoConfiguration {
+
+  private static final Logger LOG = LoggerFactory.getLogger(LostConnectionAutoConfiguration.class);
+
+  @Bean
+  LostConnectionStatus fenceLostConnectionStatus() {
+    return new LostConnectionStatus();
+  }
+
+  /** Only sets the status, so the application's exception handlers still run and can change it. */
+  static final class LostConnectionStatus implements HandlerExceptionResolver, Ordered {
+
+    @Override
+    public int getOrder() {
+      return HIGHEST_PRECEDENCE;
+    }
+
+    @Override
+    public @Nullable ModelAndView resolveException(
+        HttpServletRequest request,
+        HttpServletResponse response,
+        @Nullable Object handler,
+        Exception failure) {
+      if (DisconnectedClientHelper.isClientDisconnectedException(failure) && isOfJdbc(failure)) {
+        LOG.warn("A request has lost its database connection", failure);
+        response.setStatus(HttpServletResponse.SC_INTERNAL_SERVER_ERROR);
+      }
+      return null;
+    }
+
+    private static boolean isOfJdbc(@Nullable Throwable failure) {
+      return failure != null && (failure instanceof SQLException || isOfJdbc(failure.getCause()));
+    }
+  }
+}
