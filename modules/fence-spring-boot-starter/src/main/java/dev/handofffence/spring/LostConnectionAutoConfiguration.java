@@ -1,5 +1,6 @@
 package dev.handofffence.spring;
 
+import dev.handofffence.FenceException;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.sql.SQLException;
@@ -49,15 +50,18 @@ class LostConnectionAutoConfiguration {
         HttpServletResponse response,
         @Nullable Object handler,
         Exception failure) {
-      if (DisconnectedClientHelper.isClientDisconnectedException(failure) && isOfJdbc(failure)) {
-        LOG.warn("A request has lost its database connection", failure);
+      if (DisconnectedClientHelper.isClientDisconnectedException(failure) && isOfServer(failure)) {
+        LOG.warn("A request has lost a connection: {}", SafeText.of(failure));
         response.setStatus(HttpServletResponse.SC_INTERNAL_SERVER_ERROR);
       }
       return null;
     }
 
-    private static boolean isOfJdbc(@Nullable Throwable failure) {
-      return failure != null && (failure instanceof SQLException || isOfJdbc(failure.getCause()));
+    /** A FenceException can also wrap the failure of a key service. */
+    private static boolean isOfServer(@Nullable Throwable failure) {
+      return failure instanceof SQLException
+          || failure instanceof FenceException
+          || (failure != null && isOfServer(failure.getCause()));
     }
   }
 }

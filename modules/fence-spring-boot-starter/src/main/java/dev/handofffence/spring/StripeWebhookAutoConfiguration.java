@@ -65,7 +65,8 @@ class StripeWebhookAutoConfiguration {
     } catch (IOException | RuntimeException e) {
       // Anyone can send a body that breaks off, and must not be able to fill the log.
       if (e instanceof RuntimeException || e.getCause() instanceof StripeException) {
-        LOG.error("Failed to handle an event from Stripe, which will send it again", e);
+        LOG.error(
+            "Failed to handle an event from Stripe, which will send it again: {}", SafeText.of(e));
       }
       return respond(500, "FAILED");
     }

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.stripe.param.PaymentIntentCreateParams;
 import dev.handofffence.Evidence;
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
@@ -33,6 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -143,6 +146,11 @@ class FailedRequestTest {
       throw new TransactionSystemException("commit", lostConnection(new EOFException()));
     }
 
+    @PostMapping("/encrypt")
+    void encrypt() {
+      throw new FenceException(Problem.STORE_UNAVAILABLE, "a key service", new EOFException());
+    }
+
     @PostMapping("/handled")
     void handled() {
       throw new UnsupportedOperationException(lostConnection(new EOFException()));
@@ -190,9 +198,20 @@ class FailedRequestTest {
     assertThat(List.of(post(event), post("/enqueue"), post("/report"))).containsOnly(200);
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"/commit", "/encrypt"})
+  void otherLostConnectionOfAWrite_failsTheRequest(String path) throws Exception {
+    assertThat(post(path)).isEqualTo(500);
+  }
+
   @Test
-  void lostResponseToACommit_failsTheRequest() throws Exception {
-    assertThat(post("/commit")).isEqualTo(500);
+  void logText_hasOnlyTheMessagesOfTheLibrary() {
+    SQLException cause = new SQLException("alice@example.com");
+
+    assertThat(SafeText.of(cause)).isEqualTo("java.sql.SQLException");
+    assertThat(SafeText.of(new FenceException(Problem.STORE_UNAVAILABLE, null, cause)))
+        .startsWith("DUR103")
+        .doesNotContain("alice");
   }
 
   @Test
