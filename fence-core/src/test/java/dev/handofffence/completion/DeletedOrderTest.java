@@ -184,7 +184,7 @@ class DeletedOrderTest {
                 other.commit();
                 return true;
               });
-      CompletableFuture.runAsync(commit);
+      new Thread(commit).start();
       run(charge(() -> {}));
       commit.get();
     }

@@ -151,6 +151,10 @@ final class PlanRecorder implements AutoCloseable {
 
     private Object call(Object target, Method method, Object[] arguments) throws Throwable {
       try {
+        if (method.getName().equals("prepareStatement")
+            && arguments[0].toString().contains("is_held")) {
+          fillCatalogCache((Connection) target);
+        }
         Object result = method.invoke(target, arguments);
         if (method.getName().equals("unwrap") && arguments[0] == BaseConnection.class) {
           return record(BaseConnection.class, result); // a worker runs its statements on this one
@@ -171,6 +175,17 @@ final class PlanRecorder implements AutoCloseable {
           read(connection.getWarnings()); // the last plan of a transaction arrives with its commit
           connection.clearWarnings();
         }
+      }
+    }
+
+    /**
+     * Calls {@code is_held} without recording it. A scan that calls this function also counts the
+     * catalog pages that planning its body reads, which depend on what the pooled session has run
+     * since the last ANALYZE.
+     */
+    private void fillCatalogCache(Connection connection) throws SQLException {
+      try (java.sql.Statement statement = connection.createStatement()) {
+        statement.execute("SELECT durable.is_held('')");
       }
     }
 
