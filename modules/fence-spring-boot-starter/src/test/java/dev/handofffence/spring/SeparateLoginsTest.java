@@ -111,7 +111,7 @@ class SeparateLoginsTest {
     FailureAnalysis analysis =
         Objects.requireNonNull(
             new FenceFailureAnalyzer().analyze(failure), () -> "no analysis of " + failure);
-    return analysis.getAction();
+    return Objects.requireNonNull(analysis.getAction());
   }
 
   private void setTheNamedProperties(String advice) {
