@@ -29,6 +29,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -172,15 +173,16 @@ class SendChecksTest {
 
   /** After an orderly close, the kernel would go on delivering the request. */
   @Test
-  void timedOutRequest_resetsItsConnection() throws IOException {
+  void timedOutRequest_resetsItsConnection() throws Exception {
     try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      OkHttpClient client = client(() -> {}).newBuilder().readTimeout(SHORT_LIMIT).build();
+      var accept = new FutureTask<>(server::accept); // only Linux accepts after a reset
+      OkHttpClient client = client(accept).newBuilder().readTimeout(SHORT_LIMIT).build();
       var request = new Request.Builder().url("http://127.0.0.1:" + server.getLocalPort());
 
       assertThatThrownBy(() -> SendCheck.exempt(() -> execute(client, request.post(body("42")))))
           .isInstanceOf(SocketTimeoutException.class);
 
-      try (Socket accepted = server.accept()) {
+      try (Socket accepted = accept.get()) {
         assertThatThrownBy(accepted.getInputStream()::readAllBytes)
             .isInstanceOf(SocketException.class);
       }
