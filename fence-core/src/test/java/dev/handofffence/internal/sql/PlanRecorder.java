@@ -179,13 +179,14 @@ final class PlanRecorder implements AutoCloseable {
     }
 
     /**
-     * Calls {@code is_held} without recording it. A scan that calls this function also counts the
-     * catalog pages that planning its body reads, which depend on what the pooled session has run
-     * since the last ANALYZE.
+     * Calls {@code is_held} in advance. A scan that calls this function also counts the catalog
+     * pages that planning its body reads, which depend on what the pooled session has run since the
+     * last ANALYZE.
      */
     private void fillCatalogCache(Connection connection) throws SQLException {
       try (java.sql.Statement statement = connection.createStatement()) {
         statement.execute("SELECT durable.is_held('')");
+        read(statement.getWarnings()); // includes the plan of the previous statement
       }
     }
 
