@@ -1,6 +1,7 @@
 package dev.handofffence.httpclient5;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.awaitility.Awaitility.await;
 
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -9,6 +10,7 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Queue;
@@ -64,6 +66,14 @@ final class Bank implements AutoCloseable {
     answers.addAll(List.of(planned));
   }
 
+  /** Waits until a number of connections have been accepted. Only Linux accepts after a reset. */
+  void awaitConnections(int count) {
+    await()
+        .atMost(Duration.ofMinutes(5))
+        .pollInterval(Duration.ofMillis(10))
+        .until(() -> connections.size() >= count);
+  }
+
   /** Closes every connection without notice, as a server does after its idle timeout. */
   void closeConnections() throws IOException {
     for (Socket connection : connections) {
@@ -87,14 +97,14 @@ final class Bank implements AutoCloseable {
   }
 
   private void accept() {
-    try {
-      while (true) {
+    while (!listener.isClosed()) {
+      try {
         Socket connection = listener.accept();
         connections.add(connection);
         new Thread(() -> serve(connection)).start();
+      } catch (IOException expected) {
+        // The bank was closed, or the client has already reset the connection.
       }
-    } catch (IOException expected) {
-      // closed
     }
   }
 

@@ -47,6 +47,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.apache.hc.client5.http.impl.classic.HttpClients;
 import org.junit.jupiter.api.AutoClose;
@@ -229,24 +230,31 @@ class HttpClientsTest {
 
   @ParameterizedTest
   @EnumSource
-  void refusedCheck_writesNoHeader(Client client) {
-    Caller http = client.create(AN_HOUR, () -> stopAttempt.run());
+  void refusedCheck_writesNoHeader(Client client) throws InterruptedException {
+    var requests = new AtomicInteger();
+    Caller http =
+        client.create(
+            AN_HOUR,
+            () -> {
+              bank.awaitConnections(requests.incrementAndGet());
+              stopAttempt.run();
+            });
     for (Form form : FORMS) {
       assertThat(run(MANUAL_RESOLUTION, () -> transfer(http, bank, form)).effect()).isEqualTo(NO);
     }
-    bank.resets.acquireUninterruptibly(3);
+    bank.resets.acquire(3);
     assertThat(bank.headers).isEmpty();
   }
 
   @ParameterizedTest
   @EnumSource
   @Tag("slow")
-  void timeout_isAmbiguousAndResetsTheConnection(Client client) {
-    Caller http = client.create(Duration.ofMillis(100), () -> {});
+  void timeout_isAmbiguousAndResetsTheConnection(Client client) throws InterruptedException {
+    Caller http = client.create(Duration.ofMillis(100), () -> bank.awaitConnections(1));
     bank.answer(Bank.SILENCE);
     assertThat(run(MANUAL_RESOLUTION, () -> transfer(http, bank, FORMS.get(0))).effect())
         .isEqualTo(UNKNOWN);
-    bank.resets.acquireUninterruptibly();
+    bank.resets.acquire();
   }
 
   @ParameterizedTest
