@@ -66,7 +66,7 @@ final class Bank implements AutoCloseable {
     answers.addAll(List.of(planned));
   }
 
-  /** Waits until a number of connections have been accepted. Only Linux accepts after a reset. */
+  /** Waits until a number of connections have been accepted. A reset can prevent an accept. */
   void awaitConnections(int count) {
     await()
         .atMost(Duration.ofMinutes(5))

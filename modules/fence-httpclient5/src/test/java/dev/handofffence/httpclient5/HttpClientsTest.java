@@ -467,12 +467,12 @@ class HttpClientsTest {
 
   /** The body's publisher is the only code of ours that this client calls after connecting. */
   @Test
-  void unsafe_jdkClientWritesTheHeadersBeforeAnyCheck() {
+  void unsafe_jdkClientWritesTheHeadersBeforeAnyCheck() throws InterruptedException {
     var neverPermitted = BodyPublishers.fromPublisher(subscriber -> {}, 2);
     var request =
         HttpRequest.newBuilder(URI.create(bank.url() + "/transfers")).POST(neverPermitted);
     var call = HttpClient.newHttpClient().sendAsync(request.build(), BodyHandlers.discarding());
-    bank.transferred.acquireUninterruptibly();
+    bank.transferred.acquire();
     call.cancel(true);
     assertThat(bank.transfers).hasValue(1);
   }

@@ -175,7 +175,7 @@ class SendChecksTest {
   @Test
   void timedOutRequest_resetsItsConnection() throws Exception {
     try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      var accept = new FutureTask<>(server::accept); // only Linux accepts after a reset
+      var accept = new FutureTask<>(server::accept); // accept may fail after a reset
       OkHttpClient client = client(accept).newBuilder().readTimeout(SHORT_LIMIT).build();
       var request = new Request.Builder().url("http://127.0.0.1:" + server.getLocalPort());
 
