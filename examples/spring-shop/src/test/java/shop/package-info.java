@@ -1,5 +1,0 @@
-/** Tests and an interactive demo. */
-@NullMarked
-package shop;
-
-import org.jspecify.annotations.NullMarked;

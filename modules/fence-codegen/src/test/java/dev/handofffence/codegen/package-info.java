@@ -1,4 +1,0 @@
-@NullMarked
-package dev.handofffence.codegen;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.handofffence.spring;
-
-import org.jspecify.annotations.NullMarked;

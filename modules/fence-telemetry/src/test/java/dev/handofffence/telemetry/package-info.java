@@ -1,4 +1,0 @@
-@NullMarked
-package dev.handofffence.telemetry;
-
-import org.jspecify.annotations.NullMarked;
