@@ -60,6 +60,9 @@
     <resources>
       <resource>
         <directory>src/main/resources</directory>
+        <includes><!-- filtering fails on a binary file, such as the swap file of an editor -->
+          <include>versions.properties</include>
+        </includes>
         <filtering>true</filtering>
       </resource>
     </resources>

@@ -19,7 +19,8 @@ class PublishedTest {
   void publishedModules_matchThePoms() throws IOException {
     List<String> published = new ArrayList<>();
     try (Stream<Path> modules = Files.walk(Path.of("../.."), 2)) {
-      for (Path module : modules.toList()) {
+      // Eclipse can copy a module's POM to bin.
+      for (Path module : modules.filter(path -> !path.endsWith("bin")).toList()) {
         Path pom = module.resolve("pom.xml");
         if (Files.exists(pom) && Files.readString(pom).contains(IS_PUBLISHED)) {
           published.add(module.getFileName().toString());

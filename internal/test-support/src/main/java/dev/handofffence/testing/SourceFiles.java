@@ -11,8 +11,12 @@ import java.util.stream.Stream;
 /** Lists the repository's files, without those that an editor, the system or a build leaves. */
 public final class SourceFiles {
 
-  /** Concurrent tests create and delete files in {@code target}. */
-  private static final Pattern SKIPPED = Pattern.compile("target|node_modules|\\.(?!github$).*");
+  /**
+   * Concurrent tests create and delete files in {@code target}. Eclipse copies files to {@code
+   * bin}.
+   */
+  private static final Pattern SKIPPED =
+      Pattern.compile("target|bin|node_modules|\\.(?!github$).*");
 
   private SourceFiles() {}
 

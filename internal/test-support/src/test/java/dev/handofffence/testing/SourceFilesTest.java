@@ -25,6 +25,7 @@ class SourceFilesTest {
             "db/Thumbs.db",
             ".history/db/a.sql",
             "module/target/a.sql",
+            "module/bin/a.sql",
             "site/node_modules/a.sql")) {
       Files.createDirectories(root.resolve(name).getParent());
       Files.createFile(root.resolve(name));
