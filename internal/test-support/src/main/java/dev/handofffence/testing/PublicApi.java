@@ -61,7 +61,7 @@ public final class PublicApi {
     String expected = Files.readString(SNAPSHOT);
     if (!actual.equals(expected)) {
       throw new AssertionError(
-          "The public API changed. If that is intended, rerun with -Dfence.docs.write=true."
+          "The public API changed. If that is intended, rerun with \"-Dfence.docs.write=true\"."
               + difference("-", expected, actual)
               + difference("+", actual, expected));
     }

@@ -28,7 +28,7 @@ class CommandSnapshotTest {
     }
 
     assertThat(SNAPSHOT)
-        .as("if the change is intended, rerun with -Dfence.docs.write=true")
+        .as("if the change is intended, rerun with \"-Dfence.docs.write=true\"")
         .hasContent(actual);
   }
 
