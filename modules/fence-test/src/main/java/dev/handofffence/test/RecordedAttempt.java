@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.Predicate;
 import org.jooq.DSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -219,26 +218,26 @@ final class RecordedAttempt {
   }
 
   /** The application's handoff callback. */
-  interface Callback<T> {
-    T run(DSLContext tx) throws Exception;
+  interface Callback {
+    boolean run(DSLContext tx) throws Exception;
   }
 
   /** Runs the application's callback in the handoff transaction. */
-  <T> T callback(DSLContext tx, Callback<T> callback, Predicate<T> isAllowed) {
+  boolean callback(DSLContext tx, Callback callback) {
     enter(Phase.IN_CALLBACK);
     transaction = tx;
     try {
       reach(FaultPoint.CALLBACK);
       Optional<LockRules> rules = run.lockRules();
       int earlierAdvisoryLocks = rules.isPresent() ? LocksSql.advisoryLocks(tx) : 0;
-      T result = callback.run(transaction);
-      if (rules.isPresent() && isAllowed.test(result)) {
+      boolean isAllowed = callback.run(transaction);
+      if (rules.isPresent() && isAllowed) {
         checkLocks(tx, rules.get(), earlierAdvisoryLocks);
       }
-      note(isAllowed.test(result) ? "callback allowed" : "callback denied");
-      denied |= !isAllowed.test(result);
+      note(isAllowed ? "callback allowed" : "callback denied");
+      denied |= !isAllowed;
       reach(FaultPoint.CALLBACK_RETURNED);
-      return result;
+      return isAllowed;
     } catch (Exception e) {
       threw(e);
       throw SneakyThrow.thrown(e);

@@ -33,8 +33,7 @@ record RecordingFence(HandoffFence fence, RecordedAttempt attempt) implements Ha
                     (callbackTx, callbackToken) ->
                         attempt.callback(
                             callbackTx.dsl(),
-                            tx -> callback.authorizeAndRecord(tx.configuration(), callbackToken),
-                            allowed -> allowed),
+                            tx -> callback.authorizeAndRecord(tx.configuration(), callbackToken)),
                 token));
   }
 
@@ -50,8 +49,7 @@ record RecordingFence(HandoffFence fence, RecordedAttempt attempt) implements Ha
                     (callbackTx, callbackToken) ->
                         attempt.callback(
                             DSL.using(callbackTx, SQLDialect.POSTGRES),
-                            tx -> callback.authorizeAndRecord(callbackTx, callbackToken),
-                            allowed -> allowed),
+                            tx -> callback.authorizeAndRecord(callbackTx, callbackToken)),
                 token));
   }
 
