@@ -145,14 +145,18 @@ public final class AttemptTracker implements Attempt.Owner {
   @Override
   public void queueOutcome(Attempt attempt) {
     attempt.ending().markKnown();
-    if (isAbandoned) {
-      attempt.ending().logUnrecorded();
+    try {
+      if (isAbandoned) {
+        attempt.ending().logUnrecorded();
+      }
+      ProviderResponse response = attempt.response();
+      if (response != null) {
+        waits.observe(attempt.contractRow().key(), response, System.nanoTime());
+      }
+      failedStarts.record(attempt.ending(), attempt.nanosSinceClaim());
+    } catch (OutOfMemoryError e) {
+      // The outcome and the slot matter more than what flow control and health learn from it.
     }
-    ProviderResponse response = attempt.response();
-    if (response != null) {
-      waits.observe(attempt.contractRow().key(), response, System.nanoTime());
-    }
-    failedStarts.record(attempt.ending(), attempt.nanosSinceClaim());
     outcomes.add(attempt);
   }
 

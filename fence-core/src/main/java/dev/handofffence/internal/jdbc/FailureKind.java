@@ -20,6 +20,11 @@ public enum FailureKind {
   NOT_GRANTED(Problem.SCHEMA_INCONSISTENT),
   /** A lock timeout, deadlock, serialization failure or canceled statement. Nothing was changed. */
   BUSY(null),
+  /**
+   * The server is short of disk space, memory or another resource. Keep the session, because a new
+   * one may be refused.
+   */
+  EXHAUSTED(null),
   /** Any other failure, such as a bug or a modified schema. */
   OTHER(null);
 
@@ -59,7 +64,7 @@ public enum FailureKind {
         && (ofState(sql).problem != null || TRANSACTION_ABORTED.equals(sql.getSQLState()));
   }
 
-  private static @Nullable SQLException firstSqlException(Throwable failure) {
+  public static @Nullable SQLException firstSqlException(Throwable failure) {
     return Stream.iterate(failure, cause -> cause != null, Throwable::getCause)
         .limit(MAX_CAUSE_DEPTH)
         .filter(SQLException.class::isInstance)
@@ -81,7 +86,7 @@ public enum FailureKind {
    * of the batch may succeed when they are retried separately.
    */
   public boolean mayConcernOneRow() {
-    return this == NOT_GRANTED || this == OTHER;
+    return this == NOT_GRANTED || this == EXHAUSTED || this == OTHER;
   }
 
   private static FailureKind ofState(SQLException failure) {
@@ -92,7 +97,9 @@ public enum FailureKind {
     }
     return switch (state) {
       case "25006" -> UNAVAILABLE; // read-only, as on a standby
-      case "53300", "53400" -> UNAVAILABLE; // too many connections, or another server limit
+      case "53300" -> UNAVAILABLE; // too many connections
+      case "53000", "53100", "53200", "53400" -> EXHAUSTED;
+      case "58030" -> EXHAUSTED; // an I/O error, as from a volume without backing space
       case "57P01", "57P02", "57P03", "57P05" -> UNAVAILABLE; // session terminated or refused
       case "3D000", "28000", "28P01" -> UNAVAILABLE; // wrong database, role or password
       case "3F000", "42P01", "42883" -> SCHEMA_MISSING; // undefined schema, table or function
