@@ -72,12 +72,16 @@ final class RequestThreads implements Executor, AutoCloseable {
   }
 
   private synchronized void interruptOverdue() {
-    deadlines.forEach(
-        (thread, deadline) -> {
-          if (System.nanoTime() - deadline >= 0) {
-            thread.interrupt();
-          }
-        });
+    try {
+      deadlines.forEach(
+          (thread, deadline) -> {
+            if (System.nanoTime() - deadline >= 0) {
+              thread.interrupt();
+            }
+          });
+    } catch (OutOfMemoryError e) {
+      // The timer would never run a task again that has thrown.
+    }
   }
 
   @Override

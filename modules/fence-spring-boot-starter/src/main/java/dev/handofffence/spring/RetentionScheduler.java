@@ -47,12 +47,22 @@ final class RetentionScheduler implements SmartInitializingSingleton, Disposable
   }
 
   private void runPeriodically() {
-    try {
-      do {
-        run();
-      } while (!stopped.await(interval.toMillis(), TimeUnit.MILLISECONDS));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+    long dueAt = System.nanoTime();
+    while (stopped.getCount() > 0) {
+      try {
+        if (!stopped.await(dueAt - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+          try {
+            run();
+          } finally {
+            dueAt = System.nanoTime() + TimeUnit.NANOSECONDS.convert(interval);
+          }
+        }
+      } catch (OutOfMemoryError e) {
+        // Another thread has filled the heap, so that even logging or waiting fails.
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        return;
+      }
     }
   }
 
