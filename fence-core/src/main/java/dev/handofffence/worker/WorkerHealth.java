@@ -49,12 +49,13 @@ public interface WorkerHealth {
     /**
      * A worker thread has died or has made no progress for {@link Worker.Builder#stallThreshold}.
      * This state also applies if {@linkplain WorkerHealth#stuck() stuck} attempts have occupied all
-     * slots for that long, or if the thread pool does not start attempts.
+     * slots, or all connections for handoffs, for that long while the database was reachable, or if
+     * the thread pool does not start attempts.
      */
     STALLED,
     /**
-     * The database is unreachable or busy, or attempts get no connection. The worker keeps
-     * retrying.
+     * The database is unreachable, busy or short of resources, or attempts get no connection. The
+     * worker keeps retrying.
      */
     UNAVAILABLE,
     /**

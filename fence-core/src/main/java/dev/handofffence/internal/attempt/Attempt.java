@@ -83,6 +83,7 @@ public final class Attempt {
 
   private volatile boolean running;
   private volatile boolean handoffEnded;
+  private volatile boolean handoffExpired;
   private volatile boolean yielded;
 
   /**
@@ -166,7 +167,13 @@ public final class Attempt {
   }
 
   void markHandoffEnded() {
+    handoffExpired = lease.isLost();
     handoffEnded = true;
+  }
+
+  /** Whether the attempt lost its lease before its handoff ended. */
+  boolean hasHandoffExpired() {
+    return handoffExpired;
   }
 
   /** Whether the attempt has had a connection for its handoff, and has returned it. */

@@ -3,6 +3,8 @@ package dev.handofffence.internal.attempt;
 import dev.handofffence.internal.claim.Partition;
 import dev.handofffence.internal.jdbc.FailureKind;
 import dev.handofffence.internal.loop.Loop;
+import dev.handofffence.internal.validation.Arguments;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -12,6 +14,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -28,6 +31,9 @@ import org.slf4j.LoggerFactory;
  * one of its handoffs takes long or runs into a database timeout, as behind a row lock. Its next
  * fast handoff ends that. The slow backlogs together get claims for only half of the slots, less
  * those that long handoffs of other backlogs hold.
+ *
+ * <p>A holder that has lost its lease may never return, so these rules count neither it nor its
+ * slot.
  */
 public final class ConnectionSlots {
 
@@ -44,12 +50,12 @@ public final class ConnectionSlots {
 
   private final int size;
 
-  /** The number of slots for the slow backlogs. */
-  private final int slowShare;
-
   private final LongSupplier nanoClock;
   private final Semaphore free;
   private final Map<Attempt, Stay> holders = new ConcurrentHashMap<>();
+
+  /** The threads that hold a slot for a lookup, each with the time at which it got the slot. */
+  private final Map<Thread, Long> lookups = new ConcurrentHashMap<>();
 
   /** The slow backlogs, each with the time at which it was last seen to be slow. */
   private final Map<Backlog, Long> slow = new ConcurrentHashMap<>();
@@ -65,7 +71,7 @@ public final class ConnectionSlots {
    * @param isTypical whether it may stand for its whole backlog. That ends when a later handoff of
    *     the backlog overtakes it, so that one locked row does not restrict the other jobs.
    */
-  private record Stay(long since, AtomicBoolean isTypical) {
+  private record Stay(Thread thread, long since, AtomicBoolean isTypical) {
     boolean isLong(long now) {
       return now - since >= SLOW_NANOS;
     }
@@ -87,7 +93,7 @@ public final class ConnectionSlots {
    */
   public ConnectionSlots(int connections, int concurrency, LongSupplier nanoClock) {
     this.size = Math.min(connections, Math.max(2, concurrency - 1));
-    this.slowShare = (size + 1) / 2;
+
     this.nanoClock = nanoClock;
     this.free = new Semaphore(size, /* fair= */ true);
     this.acquiredAt = nanoClock.getAsLong();
@@ -105,10 +111,10 @@ public final class ConnectionSlots {
       attempt.cancel();
       throw new CancellationException("The attempt was canceled before its handoff");
     }
-    Stay stay = new Stay(nanoClock.getAsLong(), new AtomicBoolean(true));
+    long since = nanoClock.getAsLong();
     boolean hasTimedOut = false;
     try {
-      holders.put(attempt, stay);
+      holders.put(attempt, new Stay(Thread.currentThread(), since, new AtomicBoolean(true)));
       handoff.run();
     } catch (RuntimeException e) {
       hasTimedOut = FailureKind.of(e) == FailureKind.BUSY;
@@ -116,17 +122,46 @@ public final class ConnectionSlots {
     } finally {
       holders.remove(attempt);
       free.release();
+      attempt.markHandoffEnded();
       long now = nanoClock.getAsLong();
-      if (hasTimedOut || stay.isLong(now)) {
+      if (hasTimedOut || now - since >= SLOW_NANOS) {
         slow.put(Backlog.of(attempt), now);
       } else if (!attempt.hasYielded()) {
-        recordFastHandoff(Backlog.of(attempt), stay.since());
+        recordFastHandoff(Backlog.of(attempt), since);
       }
-      attempt.markHandoffEnded();
       if (attempt.hasYielded()) {
         attempt.cancel(); // the other thread's cancellation must not arrive during the send
       }
     }
+  }
+
+  /**
+   * Takes the lease from an attempt whose handoff has held its slot for longer than the limit, and
+   * returns whether it has. This cannot happen once the attempt has left its slot, so it never
+   * affects a send.
+   */
+  boolean expireIfHung(Attempt attempt, Duration limit) {
+    Stay held =
+        holders.computeIfPresent(
+            attempt,
+            (holder, stay) -> {
+              if (nanoClock.getAsLong() - stay.since() > limit.toNanos()) {
+                holder.lease().markLost();
+              }
+              return stay;
+            });
+    if (held == null || !attempt.lease().isLost()) {
+      return false;
+    }
+    var position = new TimeoutException("The handoff is waiting here");
+    position.setStackTrace(held.thread().getStackTrace());
+    LOG.warn(
+        "The handoff of job {} ({}) did not end within the stall threshold of {}, so this attempt will not send",
+        attempt.workId(),
+        attempt.registration().contract(),
+        Arguments.format(limit),
+        position);
+    return true;
   }
 
   private void recordFastHandoff(Backlog backlog, long startedAt) {
@@ -143,8 +178,10 @@ public final class ConnectionSlots {
   public void run(Runnable statements) {
     acquire(() -> false);
     try {
+      lookups.put(Thread.currentThread(), nanoClock.getAsLong());
       statements.run();
     } finally {
+      lookups.remove(Thread.currentThread());
       free.release();
     }
   }
@@ -157,7 +194,7 @@ public final class ConnectionSlots {
     }
     Set<Backlog> limited = Set.copyOf(slow.keySet());
     long claimed = current.stream().filter(each -> isSlow(each) && !each.hasHandoffEnded()).count();
-    int room = (int) Math.max(0, slowShare - claimed);
+    int room = (int) Math.max(0, slowShare() - claimed);
     return partition -> limited.contains(Backlog.of(partition)) ? room : Integer.MAX_VALUE;
   }
 
@@ -165,10 +202,11 @@ public final class ConnectionSlots {
   private synchronized boolean yieldsWhileWaiting(Attempt attempt) {
     updateSlowBacklogs();
     long slowHolders = holders.keySet().stream().filter(this::isSlow).count();
-    if (isBlocked() || (isSlow(attempt) && slowHolders >= slowShare)) {
+    if (isBlocked() || (isSlow(attempt) && slowHolders >= slowShare())) {
       attempt.markYielded();
-    } else if (slowHolders == size && canHolderYield()) {
+    } else if (slowHolders == usableSlots() && canHolderYield()) {
       holders.entrySet().stream()
+          .filter(each -> hasLease(each.getKey()))
           .max(Comparator.comparingLong(each -> each.getValue().since())) // older ones end sooner
           .ifPresent(newest -> cancelHolder(newest.getKey()));
     }
@@ -191,16 +229,34 @@ public final class ConnectionSlots {
 
   /** Not if there is only one slot, in which a slow handoff could then never finish. */
   private boolean canHolderYield() {
-    return size > 1
-        && holders.size() == size
+    int usable = usableSlots();
+    return usable > 1
         && holders.keySet().stream()
-            .noneMatch(each -> each.hasYielded() || each.token().isCanceled());
+                .filter(each -> hasLease(each) && !each.hasYielded() && !each.token().isCanceled())
+                .count()
+            == usable;
+  }
+
+  private int usableSlots() {
+    return size - (int) holders.keySet().stream().filter(each -> !hasLease(each)).count();
+  }
+
+  /** Returns the number of slots for the slow backlogs. */
+  private int slowShare() {
+    return (usableSlots() + 1) / 2;
+  }
+
+  private static boolean hasLease(Attempt attempt) {
+    return !attempt.lease().isLost();
   }
 
   private void updateSlowBacklogs() {
     long now = nanoClock.getAsLong();
     holders.forEach(
         (holder, stay) -> {
+          if (!hasLease(holder)) {
+            return;
+          }
           if (stay.isLong(now) && stay.isTypical().get()) {
             slow.put(Backlog.of(holder), now);
           } else {
@@ -215,10 +271,10 @@ public final class ConnectionSlots {
 
   private synchronized void warnIfShareIsUsed(long now) {
     List<Attempt> slowHolders = holders.keySet().stream().filter(this::isSlow).toList();
-    if (slowHolders.size() >= slowShare && nextWarningAt - now <= 0) {
+    if (slowHolders.size() >= Math.max(1, slowShare()) && nextWarningAt - now <= 0) {
       nextWarningAt = now + MEMORY_NANOS;
       LOG.warn(
-          "The handoff of job {} ({}) is slow, and may be waiting for a lock. Other scopes and contracts go first.",
+          "The handoff of job {} ({}) is slow, so other scopes and contracts go first.",
           slowHolders.get(0).workId(),
           slowHolders.get(0).registration().contract());
     }
@@ -226,8 +282,9 @@ public final class ConnectionSlots {
 
   private boolean isSlow(Attempt attempt) {
     Stay stay = holders.get(attempt);
-    return slow.containsKey(Backlog.of(attempt))
-        || (stay != null && stay.isLong(nanoClock.getAsLong()));
+    return hasLease(attempt)
+        && (slow.containsKey(Backlog.of(attempt))
+            || (stay != null && stay.isLong(nanoClock.getAsLong())));
   }
 
   /** An interrupt does not end the wait, but the interrupt flag is preserved. */
@@ -257,7 +314,12 @@ public final class ConnectionSlots {
         && !canHolderYield();
   }
 
-  boolean areAllHeldBy(Collection<Attempt> attempts) {
-    return attempts.stream().filter(holders::containsKey).count() >= size;
+  /**
+   * Whether every slot is held by one of the attempts, or by a lookup that has exceeded the limit.
+   */
+  boolean areAllHeldBy(Collection<Attempt> attempts, Duration lookupLimit) {
+    long cutoff = nanoClock.getAsLong() - lookupLimit.toNanos();
+    long stuckLookups = lookups.values().stream().filter(since -> cutoff - since > 0).count();
+    return attempts.stream().filter(holders::containsKey).count() + stuckLookups >= size;
   }
 }

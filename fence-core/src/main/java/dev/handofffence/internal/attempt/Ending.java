@@ -162,7 +162,8 @@ public final class Ending {
     if (exit == Exit.THROTTLED) {
       return new ProviderResponse(work.claim(), Kind.THROTTLED, delay);
     }
-    boolean wasStopped = exit == Exit.CLAIM_RELEASED || exit == Exit.SEND_EXPIRED;
+    boolean wasStopped =
+        exit == Exit.CLAIM_RELEASED || exit == Exit.SEND_EXPIRED || exit == Exit.HANDOFF_EXPIRED;
     boolean wasSent = mayHaveSent && !wasStopped;
     // A failure may count only if successes are reported too, because they reset the count.
     boolean affectsCircuit = hasProvider || (wasSent && !work.declaration().allowsRepeats());

@@ -1,11 +1,13 @@
 package dev.handofffence.internal.attempt;
 
+import dev.handofffence.Problem;
 import dev.handofffence.internal.attempt.Attempt.StartState;
 import dev.handofffence.internal.lifecycle.Exit;
 import dev.handofffence.internal.log.Failures;
 import dev.handofffence.internal.loop.HealthIssue;
 import dev.handofffence.internal.loop.WorkerConfig;
 import dev.handofffence.internal.thread.Threads;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.List;
@@ -117,14 +119,29 @@ public final class ExecutorSlots {
   }
 
   /**
-   * Whether every slot, or every connection for handoffs, is held by an attempt whose lease has
-   * been expired for longer than the worker's {@code stallThreshold} setting.
+   * Returns an issue if every slot, or every connection for handoffs, has been stuck for longer
+   * than the worker's {@code stallThreshold} setting. An attempt is stuck from the end of its
+   * lease. A lookup has no lease, and is stuck once it has held a connection for that threshold.
    */
-  public boolean isStalled() {
-    long cutoff = System.nanoTime() - config.stallThreshold().toNanos();
+  public Optional<HealthIssue> stall() {
+    Duration threshold = config.stallThreshold();
+    long cutoff = System.nanoTime() - threshold.toNanos();
     List<Attempt> stuck =
         stuck().stream().filter(each -> cutoff - each.lease().endsAt() > 0).toList();
-    return stuck.size() >= slots || connections.areAllHeldBy(stuck);
+    if (stuck.size() >= slots) {
+      return issue();
+    } else if (connections.areAllHeldBy(stuck, threshold.multipliedBy(2))) {
+      String attempts = issue().map(each -> "; " + each.detail()).orElse("");
+      return Optional.of(
+          new HealthIssue(
+              Problem.EXECUTORS_STUCK, "stuck calls hold all connections for handoffs" + attempts));
+    }
+    return Optional.empty();
+  }
+
+  /** See {@link ConnectionSlots#expireIfHung}. */
+  boolean expireIfHung(Attempt attempt) {
+    return connections.expireIfHung(attempt, config.stallThreshold());
   }
 
   /** Returns a health issue if any slot is occupied by an attempt that has lost its lease. */

@@ -51,8 +51,7 @@ final class Exits {
       succeeded(attempt, contract, succeeded.result());
       ending.setReference(succeeded.reference());
     } else if (exit instanceof WorkExit.RetryBeforeEffect<R> retry) {
-      String code = attempt.hasYielded() ? "handoff_blocked" : retry.code();
-      ending.set(retryExit(attempt, work.invocation), code);
+      ending.set(retryExit(attempt, work.invocation), retryCode(attempt, retry));
     } else if (exit instanceof WorkExit.Snooze<R> snooze) {
       ending.set(Exit.SNOOZED, snooze.code(), snooze.delay());
     } else if (exit instanceof WorkExit.Throttled<R> throttled) {
@@ -120,7 +119,17 @@ final class Exits {
     }
   }
 
+  private static String retryCode(Attempt attempt, WorkExit.RetryBeforeEffect<?> retry) {
+    if (attempt.hasHandoffExpired()) {
+      return "handoff_expired";
+    }
+    return attempt.hasYielded() ? "handoff_blocked" : retry.code();
+  }
+
   private static Exit retryExit(Attempt attempt, Invocation invocation) {
+    if (attempt.hasHandoffExpired()) {
+      return Exit.HANDOFF_EXPIRED;
+    }
     String refusal = invocation.sendStoppedBy().orElse(null);
     if (wasStopped(attempt) || Problem.CANCELLATION_REQUESTED.code().equals(refusal)) {
       return Exit.CLAIM_RELEASED;

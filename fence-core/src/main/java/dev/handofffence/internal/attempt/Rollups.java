@@ -44,7 +44,14 @@ public final class Rollups {
       case SUCCEEDED, PENDING ->
           count(new Cause(attempt.contractRow().name(), "succeeded", "", ""), attempt);
       case NO_EFFECT, REJECTED -> countFailure("declined", attempt);
-      case RETRY, THROTTLED, UNAVAILABLE, SEND_EXPIRED, UNKNOWN, RECONCILE, THREW ->
+      case RETRY,
+          THROTTLED,
+          UNAVAILABLE,
+          SEND_EXPIRED,
+          HANDOFF_EXPIRED,
+          UNKNOWN,
+          RECONCILE,
+          THREW ->
           countFailure("error", attempt);
       case CLAIM_RELEASED, POSTPONED, SNOOZED, LOST -> {}
     }

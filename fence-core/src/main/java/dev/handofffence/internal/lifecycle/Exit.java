@@ -32,6 +32,11 @@ public enum Exit {
   UNAVAILABLE(Fact.Kind.NOT_SENT, Retry.WITHOUT_USING_AN_ATTEMPT),
   /** The time limit or the store has stopped a delayed send. Like a lost lease, this is a stall. */
   SEND_EXPIRED(Fact.Kind.NOT_SENT, Retry.AFTER_LOSS),
+  /**
+   * Like {@link #LOST}, but the lease ended during the handoff, and the worker knows that nothing
+   * was sent.
+   */
+  HANDOFF_EXPIRED(Fact.Kind.NOT_SENT, Retry.AFTER_LOSS),
   /** The executor reports that it is unknown whether there was an effect. */
   UNKNOWN(Fact.Kind.UNANSWERED, Retry.AFTER_FAILURE),
   /** Like {@link #UNKNOWN}, but the executor requests reconciliation instead of a retry. */
@@ -65,7 +70,7 @@ public enum Exit {
     return switch (this) {
       case SUCCEEDED, PENDING, SNOOZED, CLAIM_RELEASED, POSTPONED -> false;
       case RETRY, NO_EFFECT, REJECTED, THROTTLED, UNAVAILABLE, UNKNOWN, RECONCILE, THREW -> true;
-      case SEND_EXPIRED, LOST -> true;
+      case SEND_EXPIRED, HANDOFF_EXPIRED, LOST -> true;
     };
   }
 

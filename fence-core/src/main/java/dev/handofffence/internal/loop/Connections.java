@@ -20,6 +20,19 @@ public final class Connections {
 
   private static final Duration BORROWED_WAIT = Duration.ofMillis(50);
 
+  /**
+   * How long {@link #onAny} waits for a held connection, and for a response. With the default
+   * lease, this leaves a renewal the time to try both connections and the pool. It depends on no
+   * job, because all jobs share these connections.
+   */
+  private static final Duration ANY_TIMEOUT = Duration.ofSeconds(5);
+
+  /**
+   * How long {@link #onAny} waits for one connection at a time. It outlasts one wait of the
+   * heartbeat for notifications.
+   */
+  private static final Duration ANY_TURN = Duration.ofMillis(150);
+
   private final DataSource runtime;
   private final StoreConnection main;
   private final StoreConnection heartbeat;
@@ -99,15 +112,18 @@ public final class Connections {
    * Runs a round trip on the main or the heartbeat connection. Borrows a connection from the pool
    * only if neither is available.
    */
-  public <T> T onAny(Duration timeout, SqlFunction<T> statements) throws SQLException {
-    for (StoreConnection held : List.of(main, heartbeat)) {
-      Optional<T> result = held.ifAvailable(timeout, statements);
-      if (result.isPresent()) {
-        return result.get();
+  public <T> T onAny(SqlFunction<T> statements) throws SQLException {
+    long deadline = System.nanoTime() + ANY_TIMEOUT.toNanos();
+    while ((main.isOpen() || heartbeat.isOpen()) && deadline - System.nanoTime() > 0) {
+      for (StoreConnection held : List.of(main, heartbeat)) {
+        Optional<T> result = held.ifAvailable(ANY_TURN, ANY_TIMEOUT, statements);
+        if (result.isPresent()) {
+          return result.get();
+        }
       }
     }
     try (StoreConnection extra = new StoreConnection(runtime)) {
-      return extra.execute(timeout, statements);
+      return extra.execute(ANY_TIMEOUT, statements);
     }
   }
 }

@@ -54,6 +54,7 @@ public final class Loop {
   private volatile boolean sleeping = true;
   private volatile long iterationStartedAt;
   private volatile long nextRunAt;
+  private volatile long recoveredAt = System.nanoTime() - FAR_FUTURE_NANOS;
 
   /** Whether the last iteration succeeded. Confined to the loop's thread. */
   private boolean hasSucceeded;
@@ -131,10 +132,20 @@ public final class Loop {
     return issue == null && !hasDied();
   }
 
+  /** Whether no iteration has failed during the given time. */
+  public boolean hasSucceededFor(Duration time) {
+    return issue == null && System.nanoTime() - recoveredAt > time.toNanos();
+  }
+
   /** Whether the thread terminated unexpectedly. */
   public boolean hasDied() {
     Thread started = thread;
     return started != null && !started.isAlive() && !stopped;
+  }
+
+  /** Restarts {@link #nanosInIteration}. A task with many steps calls this between them. */
+  public void markProgress() {
+    iterationStartedAt = System.nanoTime();
   }
 
   /** Returns the duration of the current iteration, or zero between iterations. */
@@ -168,6 +179,7 @@ public final class Loop {
     nextRunAt = System.nanoTime() + nanos;
     sleeping = true;
     wakeSignal.await(nanos);
+    Thread.interrupted(); // a listener's interrupt must not reach the next iteration
     iterationStartedAt = System.nanoTime();
     nextRunAt = iterationStartedAt + FAR_FUTURE_NANOS;
     sleeping = false;
@@ -178,6 +190,7 @@ public final class Loop {
       long delay = task.run();
       hasSucceeded = true;
       if (issue != null) {
+        recoveredAt = System.nanoTime();
         issue = null;
         failureBackoff.reset();
         outageLog.succeeded();

@@ -106,15 +106,10 @@ final class ReconcilerCall<P, R> {
 
   private void endLookup(@Nullable Evidence<R> evidence) {
     try {
-      writer().endLookup(work, evidence);
+      ReconciliationWriter.of(config).endLookup(work, evidence);
     } catch (RuntimeException | Error e) { // the lookup stops counting after a lease duration
       LOG.info("Job {}: failed to end the lookup: {}", work.workId(), Failures.describe(e));
     }
-  }
-
-  private ReconciliationWriter writer() {
-    return new ReconciliationWriter(
-        config.store(), config.runtimeDataSource(), config.queue().maxPayloadBytes());
   }
 
   private void releaseSlot() {
@@ -206,7 +201,8 @@ final class ReconcilerCall<P, R> {
 
   private void record(String destination, Evidence<R> evidence) {
     var result =
-        writer().record(work, contract, registration.parts().lookupDelay(), destination, evidence);
+        ReconciliationWriter.of(config)
+            .record(work, contract, registration.parts().lookupDelay(), destination, evidence);
     Set<Problem> refused = result.refused().keySet();
     if (result.changed() > 0) {
       stats.reconciled.incrementAndGet();

@@ -131,10 +131,7 @@ public final class ReconciliationPoller {
    */
   private boolean awaitsOwnExecutor(Due job) {
     Optional<Claim> running = executorSlots.find(job.workId()).map(Attempt::claim);
-    running.ifPresent(
-        new ReconciliationWriter(
-                config.store(), config.runtimeDataSource(), config.queue().maxPayloadBytes())
-            ::awaitSender);
+    running.ifPresent(ReconciliationWriter.of(config)::awaitSender);
     return running.isPresent();
   }
 

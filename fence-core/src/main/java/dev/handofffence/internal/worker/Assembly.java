@@ -19,7 +19,6 @@ import dev.handofffence.internal.loop.LoopContext;
 import dev.handofffence.internal.loop.RunStats;
 import dev.handofffence.internal.loop.WorkerConfig;
 import dev.handofffence.internal.reconcile.ReconciliationPoller;
-import dev.handofffence.internal.thread.Threads;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -71,7 +70,7 @@ final class Assembly {
   CompletionLoop newCompletionLoop(
       StoreConnection runtime, StoreConnection dispatcher, BooleanSupplier mayDeliver) {
     return new CompletionLoop(
-        loops, worker.executorSlots(), runtime, dispatcher, mayDeliver, Threads.pool("callback"));
+        loops, worker.executorSlots(), runtime, dispatcher, mayDeliver, worker.callbackThreads());
   }
 
   ReconciliationPoller newReconciliationPoller(CancellationToken cancellation) {

@@ -107,7 +107,8 @@ class ConnectionSlotsTest {
     slots = slots(3, 2);
     Attempt first = attempt(BLOCKED);
 
-    slots.handOff(first, () -> assertThat(slots.areAllHeldBy(List.of(first))).isFalse());
+    slots.handOff(
+        first, () -> assertThat(slots.areAllHeldBy(List.of(first), Duration.ZERO)).isFalse());
   }
 
   @Test
@@ -206,6 +207,56 @@ class ConnectionSlotsTest {
                 }));
 
     assertThat(owner.canceled).containsExactly(newest);
+  }
+
+  @Test
+  void handoff_expiresOnlyWhileItHoldsItsSlotBeyondTheLimit() {
+    Duration limit = Duration.ofMinutes(1);
+    Attempt sending = attempt(BLOCKED);
+    Attempt hung = attempt(BLOCKED);
+    slots.handOff(sending, () -> pass(60_001));
+
+    slots.handOff(
+        hung,
+        () -> {
+          pass(60_000);
+          assertThat(slots.expireIfHung(hung, limit)).isFalse();
+          pass(1);
+          assertThat(slots.expireIfHung(hung, limit)).isTrue();
+        });
+
+    assertThat(slots.expireIfHung(sending, limit)).isFalse();
+    assertThat(List.of(sending, hung)).filteredOn(Attempt::hasHandoffExpired).containsExactly(hung);
+  }
+
+  @Test
+  void holdersWithoutLease_useNoneOfTheShare_andDoNotKeepTheirBacklogSlow() {
+    Attempt[] hung = attempts(BLOCKED, 2);
+    whileHeldBy(
+        List.of(hung),
+        () -> {
+          pass(2_000);
+          assertThat(room(BLOCKED, hung)).isZero();
+          Stream.of(hung).forEach(each -> each.lease().markLost());
+          assertThat(room(BLOCKED, hung)).isOne();
+          pass(60_001);
+          assertThat(room(BLOCKED, hung)).isEqualTo(UNLIMITED);
+        });
+  }
+
+  @Test
+  void blockedScope_makesWayBesideAHolderWithoutLease() {
+    Attempt[] holders = attempts(BLOCKED, 3);
+    holders[2].lease().markLost();
+    holders[2].cancel();
+    whileHeldBy(
+        List.of(holders),
+        () -> {
+          pass(10_000);
+          assertThat(yields(OTHER_SCOPE)).isFalse();
+        });
+
+    assertThat(owner.canceled).containsExactly(holders[1]);
   }
 
   @Test
@@ -311,7 +362,9 @@ class ConnectionSlotsTest {
         () -> {
           pass(5_001);
           assertThat(slots.isBlocked()).isTrue();
-          assertThat(slots.areAllHeldBy(List.of(holders))).isEqualTo(!isLookup);
+          assertThat(slots.areAllHeldBy(List.of(holders), Duration.ofSeconds(6)))
+              .isEqualTo(!isLookup);
+          assertThat(slots.areAllHeldBy(List.of(holders), Duration.ofSeconds(5))).isTrue();
         };
     holders[2].cancel();
 

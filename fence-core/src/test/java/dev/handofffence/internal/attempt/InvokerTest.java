@@ -321,7 +321,7 @@ class InvokerTest {
       attempt.lease().markLost();
     }
 
-    assertThat(invoke(attempt).exit()).isEqualTo(Exit.RETRY);
+    assertThat(invoke(attempt).exit()).isEqualTo(isLost ? Exit.HANDOFF_EXPIRED : Exit.RETRY);
     assertThat(sent).isEmpty();
   }
 

@@ -239,7 +239,7 @@ class TransitionTest {
           };
       Exit sameAs =
           switch (exit) {
-            case SNOOZED, THROTTLED, SEND_EXPIRED -> Exit.POSTPONED;
+            case SNOOZED, THROTTLED, SEND_EXPIRED, HANDOFF_EXPIRED -> Exit.POSTPONED;
             // The attempt has no handoff record.
             case THREW -> safety == ProviderSafety.IDEMPOTENT ? Exit.UNKNOWN : Exit.RETRY;
             default -> exit;

@@ -1,14 +1,23 @@
 package dev.handofffence.internal.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.Network;
+import java.net.Socket;
+import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** Tests that a worker thread's dedicated connection is validated after an idle period. */
+/**
+ * Tests that a worker thread's dedicated connection is validated after an idle period, and when it
+ * is aborted.
+ */
 class StoreConnectionTest {
 
   private final AtomicLong now = new AtomicLong();
@@ -41,6 +50,43 @@ class StoreConnectionTest {
       connection.open();
 
       assertThat(backendPid(connection)).isEqualTo(first);
+    }
+  }
+
+  @Test
+  void errorWhileUnlocking_abortsTheSession() throws Exception {
+    try (DurableDatabase database = DurableDatabase.create();
+        Network network = new Network();
+        HikariDataSource pool = network.pool(database, 1)) {
+      StoreConnection connection = StoreConnection.holdingLocks(pool, 7);
+      connection.open();
+      CompletableFuture<Socket> locked = new CompletableFuture<>();
+      network.onRequest(
+          link -> {
+            if (Network.isCalledBy("SessionLockSql.unlock") && locked.complete(link)) {
+              throw new OutOfMemoryError("Java heap space");
+            }
+          });
+
+      assertThatThrownBy(connection::close).isInstanceOf(OutOfMemoryError.class);
+
+      assertThat(locked).isCompletedWithValueMatching(Socket::isClosed);
+    }
+  }
+
+  @Test
+  void connectionThatItsPoolHasLentOutAgain_isNotAborted() throws SQLException {
+    try (DurableDatabase database = DurableDatabase.create();
+        HikariDataSource pool = new HikariDataSource()) {
+      pool.setDataSource(database.runtime());
+      pool.setMaximumPoolSize(1);
+      Connection released = pool.getConnection();
+      released.close();
+
+      try (Connection next = pool.getConnection()) {
+        StoreConnection.abortUnlessReleased(released);
+        assertThat(next.isValid(0)).isTrue();
+      }
     }
   }
 

@@ -90,6 +90,15 @@ class LostLeaseDelayTest {
   }
 
   @Test
+  void expiredHandoff_backsOffLikeALostLease() {
+    MemoryJob job = enqueue(PROVIDER_KEYED, SECOND, MAX_DELAY);
+    for (int seconds : List.of(1, 2, 4)) {
+      job = send(job).end(Exit.HANDOFF_EXPIRED, null);
+      assertThat(delay(job)).hasSeconds(seconds);
+    }
+  }
+
+  @Test
   void longBackoff_survivesFiveLossesAndAFailureWithinTheIdempotencyWindow() {
     MemoryJob job = enqueue(PROVIDER_KEYED, Duration.ofMinutes(30), Duration.ofDays(1));
     for (int i = 0; i < 5; i++) {

@@ -102,7 +102,7 @@ class TransitionTableTest {
     new Situation("Handed off", TransitionTableTest::handedOff)
         .onExit("`succeeded`", Exit.SUCCEEDED)
         .onExit("`rejected`", Exit.REJECTED)
-        .onExit("Refused send", Exit.SEND_EXPIRED)
+        .onExit("Refused send", Exit.SEND_EXPIRED, Exit.HANDOFF_EXPIRED)
         .onExit("`pending`", Exit.PENDING)
         .onExit("`reconcile`", Exit.RECONCILE)
         .onExit("`ambiguous`", Exit.UNKNOWN)

@@ -22,7 +22,7 @@ import org.springframework.core.task.VirtualThreadTaskExecutor;
  *     connection pooler in transaction mode. Defaults to true.
  * @param heartbeatInterval Time between heartbeats. Defaults to 5 s.
  * @param stallThreshold Time without progress after which the worker is reported as stalled. Also
- *     the timeout for completion callbacks. Defaults to 60 s.
+ *     the time limit of handoffs and completion callbacks. Defaults to 60 s.
  * @param drainTimeout How long shutdown waits before it cancels running attempts. Defaults to about
  *     two thirds of spring.lifecycle.timeout-per-shutdown-phase.
  * @param stopTimeout How long shutdown waits for canceled attempts. Defaults to about a third of

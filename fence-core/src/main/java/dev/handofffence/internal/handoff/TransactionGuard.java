@@ -1,0 +1,45 @@
+package dev.handofffence.internal.handoff;
+
+import dev.handofffence.CancellationToken;
+import dev.handofffence.internal.jdbc.StoreConnection;
+import dev.handofffence.internal.thread.Threads;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.concurrent.CountDownLatch;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Aborts a transaction that the library has begun if it is still open five seconds after its
+ * attempt was canceled. Unlike the fence's own guard, this one also covers the commit and the
+ * rollback. Thread-safe.
+ */
+final class TransactionGuard implements AutoCloseable {
+
+  private static final Duration GRACE_PERIOD = Duration.ofSeconds(5);
+
+  private final CountDownLatch ended = new CountDownLatch(1);
+  private final CancellationToken.Registration registration;
+  private volatile @Nullable Connection connection;
+
+  TransactionGuard(CancellationToken token) {
+    registration = token.onCancel(() -> Threads.QUERY_CANCELER.execute(this::abortUnlessEnded));
+  }
+
+  /** Remembers the transaction's connection, and returns the argument. */
+  BorrowedConnection watch(BorrowedConnection transaction) {
+    connection = transaction.session().connection();
+    return transaction;
+  }
+
+  private void abortUnlessEnded() {
+    if (!Threads.await(ended, GRACE_PERIOD) && connection != null) {
+      StoreConnection.abortUnlessReleased(connection);
+    }
+  }
+
+  @Override
+  public void close() {
+    ended.countDown();
+    registration.close();
+  }
+}
