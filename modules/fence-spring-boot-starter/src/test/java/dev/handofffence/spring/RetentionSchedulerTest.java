@@ -2,6 +2,7 @@ package dev.handofffence.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
@@ -45,6 +46,7 @@ class RetentionSchedulerTest {
         };
     appender.start();
     log.addAppender(appender);
+    log.setLevel(Level.WARN);
 
     try {
       scheduler.afterSingletonsInstantiated();
@@ -53,6 +55,7 @@ class RetentionSchedulerTest {
     } finally {
       scheduler.destroy();
       log.detachAppender(appender);
+      log.setLevel(null);
     }
   }
 }
