@@ -45,6 +45,32 @@ jobs:
             target/rails/*/*.log
             target/rails/**/surefire-reports/*.txt
 
+  # A minor release can change query plans, so these images are deliberately not pinned. Unlike the embedded servers, they have JIT.
+  plans:
+    name: Plans on the newest PostgreSQL ${{ matrix.postgresql }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        postgresql: [16, 17, 18]
+    steps:
+      - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
+      - uses: ./.github/actions/setup
+        with:
+          java: 17
+      - run: >-
+          mvn -B -ntp test -pl fence-core -am -Dsurefire.failIfNoSpecifiedTests=false
+          '-Dtest=*PlansTest,CostTest,EnqueueSqlTest,LookupSqlTest,RetentionTest'
+          -Dfence.test.server=testcontainers -Dfence.test.image=postgres:${{ matrix.postgresql }}
+      - if: failure()
+        uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+        with:
+          name: plans-pg${{ matrix.postgresql }}
+          path: |
+            fence-core/target/plans-*.txt
+            fence-core/target/surefire-reports
+
   site:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
