@@ -123,7 +123,6 @@ $$
 SELECT jsonb_object_agg(t.name || '_trg on ' || c.relname,
                         format(t.ddl || ' EXECUTE FUNCTION durable.%1$s()', t.name, t.event, c.oid::regclass))
 FROM pg_class c
-         JOIN pg_attribute a ON a.attrelid = c.oid AND a.attname = 'scope_key'
          LEFT JOIN (VALUES ('handoff', 'INSERT'), ('completion_event', 'DELETE')) AS callback (relname, event)
                    USING (relname),
      LATERAL (VALUES ('citus_use_two_phase_commit', 'INSERT OR UPDATE OR DELETE',
@@ -133,7 +132,7 @@ FROM pg_class c
                       'CREATE CONSTRAINT TRIGGER %s_trg AFTER %s ON %s INITIALLY DEFERRED FOR EACH ROW'))
          AS t (name, event, ddl)
 WHERE c.relnamespace = 'durable'::regnamespace
-  AND c.relkind = 'r'
+  AND c.relname = ANY (durable.tables_with('scope_key'))
   AND t.event IS NOT NULL
   AND NOT EXISTS (SELECT FROM pg_trigger g WHERE g.tgrelid = c.oid AND g.tgname = t.name || '_trg')
 $$;

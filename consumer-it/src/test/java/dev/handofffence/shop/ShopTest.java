@@ -132,7 +132,8 @@ class ShopTest {
 
   /**
    * Uses the library's {@code work_status} view, whose jOOQ types are generated together with those
-   * of the shop's tables.
+   * of the shop's tables. The limit and the subquery around the key make PostgreSQL look up each
+   * job in an index, even under row-level security.
    */
   @Test
   void orders_canBeJoinedWithTheStateOfTheirPayments() {
@@ -140,16 +141,23 @@ class ShopTest {
     shop.runOnce(bank);
     UUID unpaid = shop.orders.create(CUSTOMER_1, 2999);
 
+    var payment =
+        DSL.select(WORK_STATUS.STATE)
+            .from(WORK_STATUS)
+            .where(WORK_STATUS.SCOPE.eq("default"))
+            .and(WORK_STATUS.CONTRACT.eq("charge-card"))
+            .and(WORK_STATUS.KEY.eq(DSL.select(DSL.concat(DSL.inline("order-"), ORDERS.ID))))
+            .limit(DSL.inline(1))
+            .asTable("payment");
     var payments =
         shop.db.transactionResult(
             tx -> {
               Routines.setScope(tx, "default");
               return tx.dsl()
-                  .select(ORDERS.ID, WORK_STATUS.STATE)
+                  .select(ORDERS.ID, payment.field(WORK_STATUS.STATE))
                   .from(ORDERS)
-                  .join(WORK_STATUS)
-                  .on(WORK_STATUS.SCOPE.eq("default"))
-                  .and(WORK_STATUS.KEY.eq(DSL.concat(DSL.inline("order-"), ORDERS.ID)))
+                  .leftJoin(DSL.lateral(payment))
+                  .on(DSL.trueCondition())
                   .fetch();
             });
 

@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /**
- * Checks the rules for the schema that concern Citus, without needing Citus. Most of them keep the
- * tables distributable by scope (decision record 19, rule 1).
+ * Checks the rules for the schema in the system catalog. Most of them keep the tables distributable
+ * by scope (decision record 19, rule 1).
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class CatalogRulesTest {
@@ -36,6 +36,28 @@ class CatalogRulesTest {
                     + "SELECT relname FROM scoped s"
                     + " WHERE NOT EXISTS (SELECT FROM pg_index WHERE indrelid = s.oid AND indisprimary)"))
         .isEmpty();
+  }
+
+  /** Retention, erasure and the check of row-level security skip a table that is not listed. */
+  @Test
+  void everyTableOfAScopeOrJob_isListed() {
+    assertThat(names("SELECT unnest(durable.tables_with('scope_key'))"))
+        .as("the tables that have a scope_key and are in the enum durable.scoped_table")
+        .containsExactlyInAnyOrderElementsOf(
+            names(
+                """
+                SELECT DISTINCT c.relname FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid
+                WHERE c.relnamespace = 'durable'::regnamespace AND c.relkind IN ('r', 'p')
+                  AND a.attname IN ('scope_key', 'work_id')
+                """));
+  }
+
+  /** If xmax is set, each enqueue above READ COMMITTED locks the row, which creates MultiXacts. */
+  @Test
+  void updateOfTheStore_leavesNoLockInItsRow() {
+    database.execute("UPDATE durable.store SET schema_version = schema_version");
+
+    assertThat(database.queryValue("SELECT xmax FROM durable.store")).isEqualTo("0");
   }
 
   /** The one exemption is the index on job keys, which has the scope key second. */

@@ -199,6 +199,37 @@ class ErasureTest {
   }
 
   @Test
+  void copiesOfATable_areLeftAlone() {
+    queue.enqueueAllAndCommit(
+        List.of(CHARGE.request("erased", "x"), CHARGE.request("purged", "x")));
+    operator.cancel(WorkFilter.all().scope("acme"), AUDIT);
+    DatabaseClock.stop(database).advance(Duration.ofDays(8));
+    database.execute(
+        """
+        CREATE TABLE durable.admin_copy AS TABLE durable.work;
+        CREATE TABLE durable.owner_copy (LIKE durable.work INCLUDING ALL);
+        INSERT INTO durable.owner_copy (scope_key, work_id, contract_key, contract_name, idempotency_key, fingerprint, payload)
+          SELECT scope_key, work_id, contract_key, contract_name, idempotency_key, fingerprint, payload FROM durable.work;
+        ALTER TABLE durable.owner_copy OWNER TO %s
+        """
+            .formatted(DurableDatabase.OWNER));
+
+    store.eraseWork("acme", CHARGE.name(), "erased", AUDIT);
+    store.purge(RetentionPolicy.of(Duration.ofDays(1), Duration.ofDays(7)), Duration.ofHours(1));
+    assertThat(select("count(*)", "work", "acme")).isEqualTo("0");
+    operator.disableScope("acme", AUDIT);
+    eraseScope();
+    // This command refuses a schema in which one of the library's tables lacks row-level security.
+    WorkStore.of(database.owner()).declareSynchronousReplication(false, AUDIT);
+
+    assertThat(select("count(*)", "admin_copy", "acme")).isEqualTo("2");
+    assertThat(select("count(*)", "owner_copy", "acme")).isEqualTo("2");
+    assertThat(database.queryValue("SELECT durable.citus_missing_triggers()"))
+        .contains("on work")
+        .doesNotContain("_copy");
+  }
+
+  @Test
   void storedDataPage_listsEveryTableOfAScope() throws IOException {
     assertThat(Files.readString(Path.of("../docs/operations/stored-data.md")))
         .contains(ScopedRows.tables(database).stream().map(table -> "`" + table + "`").toList());

@@ -54,6 +54,7 @@ public enum NextSchema {
           """
           CREATE TABLE durable.next_setting (name text PRIMARY KEY);
           CREATE TABLE durable.next_reminder (scope_key bigint, work_id uuid, PRIMARY KEY (scope_key, work_id));
+          ALTER TYPE durable.scoped_table ADD VALUE 'next_reminder';
           ALTER TABLE durable.next_reminder ENABLE ROW LEVEL SECURITY;
           CREATE POLICY scope_isolation ON durable.next_reminder
               USING (scope_key = ANY (nullif(current_setting('durable.scopes', true), '')::bigint[]));

@@ -40,9 +40,10 @@ final class CatalogSql {
             join pg_catalog.pg_class c on c.relnamespace = n.oid and c.relkind in ('r', 'p')
           where n.nspname = 'durable'
             and (not c.relrowsecurity or c.relforcerowsecurity)
-            and exists (select from pg_catalog.pg_attribute a
-                        where a.attrelid = c.oid and a.attname = 'scope_key'
-                          and not a.attisdropped)
+            and exists (select from pg_catalog.pg_type t
+                          join pg_catalog.pg_enum e on e.enumtypid = t.oid
+                        where t.typnamespace = n.oid and t.typname = 'scoped_table'
+                          and e.enumlabel = c.relname)
           union all
           select c.relname || ': trigger ' || t.tgname || ' is disabled'
           from pg_catalog.pg_namespace n
