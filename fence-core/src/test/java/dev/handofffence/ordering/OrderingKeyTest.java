@@ -272,6 +272,38 @@ class OrderingKeyTest {
     assertThat(inOrder()).containsExactly("first", "second");
   }
 
+  /**
+   * The function never waits, so the test adds a lock between finding a successor and locking it.
+   */
+  @Test
+  void successorThatIsCanceledAndRetriedWhileBeingUnblocked_staysAtTheEnd() throws Exception {
+    String function =
+        store.database.queryValue(
+            "SELECT pg_get_functiondef('durable.unblock_successors'::regproc)");
+    String afterLookup = "IF successor IS NULL THEN";
+    assertThat(function).containsOnlyOnce(afterLookup);
+    store.database.execute(
+        function.replace(
+            afterLookup,
+            "SET LOCAL lock_timeout = 0; PERFORM pg_advisory_xact_lock(1); " + afterLookup));
+    queue.enqueueAllAndCommit(List.of(debit("first"), debit("second"), debit("third")));
+
+    try (Connection gate = begin();
+        var statement = gate.createStatement()) {
+      statement.execute("SELECT pg_advisory_xact_lock(1)");
+      var ending = Background.start(() -> queue.cancel(DEBIT, "first"));
+      Waits.untilWaiting(store.database, 1);
+      queue.cancel(DEBIT, "second");
+      operator.retry(WorkFilter.byKey("second").includingCanceled(), AUDIT);
+      gate.commit();
+      ending.result();
+    }
+    runAll();
+
+    assertThat(started).containsExactly("third", "second");
+    assertNoKeyRemains();
+  }
+
   @Test
   void disablingTheScope_leavesNoKey() {
     queue.enqueueAllAndCommit(List.of(debit("first"), debit("second"), debit("third")));
