@@ -20,7 +20,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        step: [full, analysis, nightly, scale, work-soak, ledger-soak, mutation-soak, packed, getting-started, jooq, oldest, reproducible, pgbouncer, citus]
+        step: [full, analysis, nightly, scale, work-soak, ledger-soak, mutation-soak,
+               readme, packed, getting-started, jooq, oldest, reproducible, pgbouncer, citus]
         include:
           - step: full
             options: -Dfence.test.freshDatabases=true
@@ -32,7 +33,7 @@ jobs:
       - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
       - uses: ./.github/actions/setup
         with:
-          java: ${{ matrix.step == 'jooq' && 21 || 17 }}
+          java: ${{ matrix.step == 'readme' && 25 || matrix.step == 'jooq' && 21 || 17 }}
       - if: matrix.step == 'pgbouncer'
         run: sudo apt-get update && sudo apt-get install -y pgbouncer
       - run: .ci/check ${{ matrix.step }} ${{ matrix.options }}

@@ -119,6 +119,9 @@ final class Checks {
     if (!report.source().equals(source)) {
       notes.add("Ran on another version of the source.");
     }
+    if (report.jdk() != null) {
+      notes.add("Ran on JDK " + report.jdk() + '.');
+    }
     notes.addAll(report.deviations());
     if (!report.skippedTests().isEmpty()) {
       notes.add("Skipped tests in " + String.join(", ", report.skippedTests()) + '.');

@@ -1,14 +1,10 @@
 package dev.handofffence.rails;
 
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -17,31 +13,17 @@ import java.util.stream.Stream;
  */
 final class Conditions {
 
-  private static final Pattern JAVA_VERSION = Pattern.compile("JAVA_VERSION=\"(\\d+)");
-
   private Conditions() {}
 
-  /**
-   * Returns the first JDK that is new enough: FENCE_NEWER_JDK, the current one, or one installed
-   * next to it.
-   */
-  static Path requireJdk(int minVersion) throws IOException {
-    Path current = Path.of(System.getProperty("java.home"));
-    List<Path> homes = new ArrayList<>();
-    Stream.ofNullable(System.getenv("FENCE_NEWER_JDK")).map(Path::of).forEach(homes::add);
-    homes.add(current);
-    try (Stream<Path> siblings = Files.list(current.resolve("..").normalize())) {
-      homes.addAll(siblings.sorted().toList());
-    }
-    for (Path home : homes) {
-      if (Files.exists(home.resolve("bin/javac")) && Files.exists(home.resolve("release"))) {
-        Matcher version = JAVA_VERSION.matcher(Files.readString(home.resolve("release")));
-        if (version.find() && Integer.parseInt(version.group(1)) >= minVersion) {
-          return home.toAbsolutePath();
-        }
-      }
-    }
-    throw new MissingPrerequisiteException("JDK " + minVersion + " or newer in FENCE_NEWER_JDK");
+  /** Returns the first {@linkplain Jdk#installed() installed} JDK that is new enough. */
+  static Jdk requireJdk(int minVersion) throws IOException {
+    return Jdk.installed().stream()
+        .filter(jdk -> jdk.version().feature() >= minVersion)
+        .findFirst()
+        .orElseThrow(
+            () ->
+                new MissingPrerequisiteException(
+                    "JDK " + minVersion + " or newer in FENCE_NEWER_JDK"));
   }
 
   /** Requires that the program is on the PATH and succeeds when it is called with the argument. */

@@ -1,7 +1,6 @@
 package dev.handofffence.rails;
 
 import java.io.IOException;
-import java.nio.file.Path;
 
 /**
  * Tests the published library with the newest supported jOOQ version. A sample application is built
@@ -20,12 +19,12 @@ record JooqRail(Versions versions) implements Rail {
 
   @Override
   public void run(RailRun run) throws IOException {
-    Path jdk = Conditions.requireJdk(MIN_JDK);
+    Jdk jdk = Conditions.requireJdk(MIN_JDK);
     String newest = versions.get("jooq.newest.version");
     String runtime = "-Djooq.version=" + newest;
     String generator = "-Djooq.codegen.version=" + newest;
     Publication publication = Publication.of(run, versions, Consumers.MODULES);
-    run.setVariable("JAVA_HOME", jdk.toString());
+    run.useJdk(jdk);
     Consumers consumers = new Consumers(run, publication, versions);
     consumers.application("newest jOOQ", true, runtime, generator);
     consumers.application("newest jOOQ, oldest generator", true, runtime);

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param options the Maven options that were passed to every build
  * @param source the commit and checksum of the tested source tree
  * @param system the operating system, processor count, and Java and Maven versions
+ * @param jdk the version of the JDK that the rail selected for its builds, if it selected one
  * @param runs the Maven commands that the rail executed, in order
  * @param artifacts the built artifacts
  * @param servers the properties of each PostgreSQL server that the tests used
@@ -39,6 +40,7 @@ record RailReport(
     List<String> options,
     SourceTree.Identity source,
     Map<String, String> system,
+    @Nullable String jdk,
     List<Run> runs,
     List<Artifact> artifacts,
     List<Map<String, String>> servers,

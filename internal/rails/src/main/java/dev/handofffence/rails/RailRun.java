@@ -42,6 +42,7 @@ final class RailRun {
   private final SourceTree.Identity source;
   private List<Map<String, String>> servers = List.of();
   private TestCounts tests = TestCounts.NONE;
+  private @Nullable String jdk;
 
   /**
    * Writes an initial report, which marks the rail as unfinished ({@code pending}), and clears the
@@ -75,6 +76,12 @@ final class RailRun {
   /** Sets an environment variable for later builds. */
   void setVariable(String name, String value) {
     maven.setVariable(name, value);
+  }
+
+  /** Runs later builds on the JDK, and names its version in the report. */
+  void useJdk(Jdk selected) {
+    maven.setVariable("JAVA_HOME", selected.home().toString());
+    jdk = selected.version().toString();
   }
 
   /** Reports that this run differs from the one that a release requires. */
@@ -206,6 +213,7 @@ final class RailRun {
             maven.commonArguments(),
             source,
             maven.system(),
+            jdk,
             runs,
             artifacts,
             servers,
