@@ -25,6 +25,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code fence settlement apply} and {@code fence audit export}. */
@@ -230,6 +232,7 @@ class SettlementApplyCommandTest {
 
   @Test
   @Tag("scale")
+  @Timeout(value = 1, unit = TimeUnit.HOURS)
   void reportOf100000Lines_findsExactlyThePlantedChargesIn128Megabytes() throws Exception {
     assertFindsPlantedCharges(100_000);
   }

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.net.http.HttpResponse;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /**
  * Verifies that the database reads for a console page stay within a fixed limit, even if the store
@@ -33,6 +35,7 @@ class LargeStoreTest {
 
   @Test
   @Tag("scale")
+  @Timeout(value = 1, unit = TimeUnit.HOURS)
   void pageReads_areBoundedWithTenMillionFinishedJobs() {
     assertBoundedReads(10_000_000);
   }
