@@ -13,6 +13,7 @@ import jakarta.mail.internet.AddressException;
 import jakarta.mail.internet.ContentType;
 import jakarta.mail.internet.InternetAddress;
 import jakarta.mail.internet.MimeMessage;
+import jakarta.mail.internet.MimePart;
 import jakarta.mail.internet.MimeUtility;
 import jakarta.mail.util.ByteArrayDataSource;
 import java.io.IOException;
@@ -43,12 +44,19 @@ final class JobMessage extends MimeMessage {
   private static final Pattern LOSSY_PARAMETER =
       Pattern.compile("\\*=(?!utf-)[\\w.:-]+'[\\w-]*'[^;\\s]*%3F", Pattern.CASE_INSENSITIVE);
 
+  /** A line break ends a header, unless a space or tab follows it (RFC 5322 section 2.2.3). */
+  private static final Pattern END_OF_HEADER = Pattern.compile("\\r(?!\\n)|\\n(?![ \\t])");
+
   /** The message has text that would not arrive as it was written. */
   static final class UnencodableException extends MessagingException {
     private static final long serialVersionUID = 1L;
 
     UnencodableException(String where) {
-      super(where + " has characters that its encoding would lose; encode it in UTF-8");
+      this(where, "has characters that its encoding would lose; encode it in UTF-8");
+    }
+
+    UnencodableException(String where, String defect) {
+      super(where + " " + defect);
     }
   }
 
@@ -107,6 +115,7 @@ final class JobMessage extends MimeMessage {
     }
     saveChanges();
     for (Part part : partsOf(this)) {
+      checkLineBreaks(part);
       for (Header header : Collections.list(part.getAllHeaders())) {
         check(header);
       }
@@ -171,6 +180,16 @@ final class JobMessage extends MimeMessage {
     }
     part.setDataHandler(
         new DataHandler(new ByteArrayDataSource(text.getBytes(charset), label.toString())));
+  }
+
+  /** Reads whole lines, because the value of a {@link Header} omits a leading line break. */
+  private static void checkLineBreaks(Part part) throws MessagingException {
+    if (part instanceof MimePart mime
+        && Collections.list(mime.getAllHeaderLines()).stream()
+            .anyMatch(END_OF_HEADER.asPredicate())) {
+      throw new UnencodableException(
+          "A header or file name", "has a line break that would start another header; remove it");
+    }
   }
 
   private void check(Header header) throws MessagingException, IOException {

@@ -2,6 +2,7 @@ package dev.handofffence.mail;
 
 import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.FenceException;
+import dev.handofffence.Limit;
 import dev.handofffence.Provider;
 import dev.handofffence.ProviderAdapter;
 import dev.handofffence.ProviderSafety;
@@ -70,8 +71,10 @@ public sealed interface MailServer permits DefaultMailServer {
   }
 
   /**
-   * Creates the contract of an email job. It belongs to the provider {@code mail}, which declares
-   * no limits and no circuit breaker. A handoff allows one minute for the upload of the message.
+   * Creates the contract of an email job. It belongs to the provider {@code mail}, which has no
+   * circuit breaker. All workers together send at most 16 of its messages at once, so that a server
+   * that does not answer leaves half of a default worker's slots to other jobs. A handoff allows
+   * one minute for the upload of the message.
    *
    * @param <P> the payload type
    * @param name the contract name, as for {@link WorkContract#of(String, Class, Class,
@@ -84,7 +87,7 @@ public sealed interface MailServer permits DefaultMailServer {
    */
   static <P> WorkContract<P, Void> contract(String name, Class<P> payload, ProviderSafety safety) {
     return WorkContract.of(name, payload, Void.class, safety)
-        .provider(Provider.named("mail"))
+        .provider(Provider.named("mail").limit(Limit.concurrency(16)))
         .sendTimeLimit(Duration.ofMinutes(1));
   }
 

@@ -41,12 +41,16 @@ import jakarta.mail.internet.MimeMessage;
 import jakarta.mail.internet.ParameterList;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.jooq.DSLContext;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -378,6 +382,80 @@ class MailServerTest {
         });
     assertJob(FAILED, NO, 0);
     assertThat(job().code()).contains("unencodable_text");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"file name", "attachment", "start", "name", "LF", "CR"})
+  void lineBreakThatWouldAddAHeader_failsTheJob(String where) {
+    String text = "a\r\nReply-To: eve@example.com";
+    sendComposed(
+        (message, work) -> {
+          compose(message, work);
+          switch (where) {
+            case "file name" -> message.setFileName(text);
+            case "attachment" -> {
+              var helper = new MimeMessageHelper(message, true);
+              helper.setText("Thank you");
+              helper.addAttachment(text, new ByteArrayResource(new byte[1]));
+            }
+            case "start" -> message.setHeader("X-Customer", text.substring(1));
+            case "name" -> message.setHeader("X\r\nReply-To", "eve@example.com");
+            case "LF" -> message.setHeader("X-Customer", text.replace("\r", ""));
+            default -> message.setHeader("X-Customer", text.replace("\n", ""));
+          }
+        });
+    assertJob(FAILED, NO, 0);
+    assertThat(job().code()).contains("unencodable_text");
+  }
+
+  @Test
+  void foldedHeaders_areSent() throws Exception {
+    sendComposed(
+        (message, work) -> {
+          compose(message, work);
+          message.setSubject("Thank you. ".repeat(20) + "\nX-Forged: yes\n");
+          message.setFileName("receipt ".repeat(20));
+        });
+    assertJob(SUCCEEDED, YES, 1);
+    assertThat(smtp.messages().get(0).getHeader("X-Forged")).isNull();
+  }
+
+  @Test
+  void silentServer_leavesSlotsForOtherJobs() throws Exception {
+    var payment = WorkContract.of("payment", String.class, Void.class, IDEMPOTENT);
+    CountDownLatch composed = new CountDownLatch(16);
+    CountDownLatch paid = new CountDownLatch(1);
+    queue.enqueueAllAndCommit(
+        IntStream.range(0, 40).mapToObj(n -> RECEIPT.request("order-" + n, ADA)).toList());
+    ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+    MailServer server =
+        MailServer.of(Session.getInstance(properties), null, "localhost", silent.getLocalPort());
+    MailServer.Composer<String> composer =
+        (message, work) -> {
+          compose(message, work);
+          composed.countDown();
+        };
+    Worker shared =
+        Worker.builder(queue)
+            .register(
+                WorkDefinition.of(RECEIPT).alwaysAuthorized().sendWith(server.message(composer)))
+            .register(
+                WorkDefinition.of(payment)
+                    .alwaysAuthorized()
+                    .send(
+                        work -> {
+                          paid.countDown();
+                          return WorkExit.succeeded(null);
+                        }))
+            .start();
+
+    try (shared;
+        silent) {
+      assertThat(composed.await(1, TimeUnit.MINUTES)).isTrue();
+      queue.enqueueAndCommit(payment.request("order-40", ""));
+
+      assertThat(paid.await(1, TimeUnit.MINUTES)).isTrue();
+    }
   }
 
   @Test

@@ -11,13 +11,17 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
+import dev.handofffence.mail.MailServer;
 import dev.handofffence.operator.ProviderView;
 import dev.handofffence.operator.WorkOperator;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -48,6 +52,16 @@ class ProviderSettingsTest {
     }
   }
 
+  static class Receipt {
+    @Bean
+    WorkDefinition<String, Void> sendReceipt() {
+      return WorkDefinition.of(
+              MailServer.contract("receipt", String.class, ProviderSafety.IDEMPOTENT))
+          .alwaysAuthorized()
+          .send(work -> WorkExit.succeeded(null));
+    }
+  }
+
   @Test
   void properties_replaceOnlyTheGivenValues() {
     try (var context =
@@ -72,6 +86,22 @@ class ProviderSettingsTest {
                   .queryForMap("SELECT * FROM durable.provider WHERE provider = 'stripe'"))
           .containsEntry("scope_concurrency", 2)
           .containsEntry("failure_threshold", 5);
+    }
+  }
+
+  @Tag("slow")
+  @ParameterizedTest
+  @CsvSource({"rate, 16", "concurrency, 24"})
+  void defaultLimitOfMail_remainsUnlessItIsReplaced(String property, int concurrency) {
+    Map<String, Object> settings = Map.of("fence.providers.mail.limit." + property, "24");
+    try (var context =
+        SmallContext.start(database, settings, SmallContext.OneDatabase.class, Receipt.class)) {
+      WorkOperator operator = context.getBean(WorkOperator.class);
+      Eventually.that(
+          () ->
+              assertThat(operator.flow().providers())
+                  .extracting(provider -> provider.limit().maxConcurrency())
+                  .containsExactly(concurrency));
     }
   }
 
