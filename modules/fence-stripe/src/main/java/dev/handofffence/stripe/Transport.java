@@ -4,6 +4,10 @@ import static java.util.Objects.requireNonNull;
 
 import com.stripe.StripeClient;
 import com.stripe.exception.ApiConnectionException;
+import com.stripe.exception.ApiException;
+import com.stripe.exception.StripeException;
+import com.stripe.model.StripeObject;
+import com.stripe.net.ApiRequest;
 import com.stripe.net.ApiResource.RequestMethod;
 import com.stripe.net.HttpContent;
 import com.stripe.net.HttpHeaders;
@@ -13,9 +17,9 @@ import com.stripe.net.StripeResponse;
 import dev.handofffence.SendCheck;
 import dev.handofffence.okhttp.SendChecks;
 import java.io.IOException;
+import java.lang.reflect.Type;
 import java.time.Duration;
 import java.util.Locale;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
@@ -42,7 +46,9 @@ final class Transport extends com.stripe.net.HttpClient {
 
   private final OkHttpClient http;
   private final Duration timeout;
-  private HttpHeaders responseHeaders = HttpHeaders.of(Map.of());
+
+  /** The response to the last request, or null if it got none. */
+  private @Nullable StripeResponse lastResponse;
 
   Transport(OkHttpClient http, Duration timeout) {
     this.http = http;
@@ -72,13 +78,15 @@ final class Transport extends com.stripe.net.HttpClient {
   }
 
   StripeClient client() {
-    return new StripeClient(new LiveStripeResponseGetter(this));
+    return new StripeClient(new Reader());
   }
 
   /** Returns a header of the last response, or an empty string. */
   String header(String name) {
     // OkHttp supplies lower-case names. The SDK would convert this one in the default locale.
-    return responseHeaders.firstValue(name.toLowerCase(Locale.ROOT)).orElse("");
+    return lastResponse == null
+        ? ""
+        : lastResponse.headers().firstValue(name.toLowerCase(Locale.ROOT)).orElse("");
   }
 
   @Override
@@ -88,7 +96,7 @@ final class Transport extends com.stripe.net.HttpClient {
     call.enqueue(answer);
     try {
       StripeResponse response = answer.response.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
-      responseHeaders = response.headers();
+      lastResponse = response;
       return response;
     } catch (ExecutionException e) {
       throw new ApiConnectionException("The request to Stripe failed: " + e.getCause(), e);
@@ -116,6 +124,43 @@ final class Transport extends com.stripe.net.HttpClient {
           .tag(SendCheck.class, SendCheck.current());
     }
     return builder.build();
+  }
+
+  /**
+   * Replaces the exceptions about a response that the SDK cannot read. They quote it, and it may
+   * contain a client secret or personal data.
+   */
+  private final class Reader extends LiveStripeResponseGetter {
+
+    Reader() {
+      super(Transport.this);
+    }
+
+    @Override
+    @SuppressWarnings("TypeParameterUnusedInFormals") // the SDK's signature
+    public <T extends StripeObject> T request(ApiRequest request, Type type)
+        throws StripeException {
+      lastResponse = null;
+      try {
+        return super.request(request, type);
+      } catch (StripeException | RuntimeException e) {
+        if (lastResponse == null
+            || (e instanceof StripeException error && error.getStripeError() != null)) {
+          throw e;
+        }
+        throw unreadable(lastResponse.code());
+      }
+    }
+
+    private ApiException unreadable(int status) {
+      String requestId = header("Request-Id");
+      return new ApiException(
+          "Cannot read a response with the status HTTP " + status,
+          requestId.isEmpty() ? null : requestId,
+          null,
+          status,
+          null);
+    }
   }
 
   /** OkHttp never repeats a request whose body can be written only once. */
