@@ -70,9 +70,13 @@ final class WorkExits {
 
   record Throttled<R>(String code, Duration delay, Optional<String> explanation)
       implements WorkExit.Throttled<R> {
+    /** The limit that {@code durable.record_responses} puts on the hold of the other jobs. */
+    private static final Duration MAX_DELAY = Duration.ofHours(1);
+
     Throttled {
       code = ExitCodes.sanitize(code);
       delay = ExitCodes.clamp(delay);
+      delay = delay.compareTo(MAX_DELAY) > 0 ? MAX_DELAY : delay;
     }
 
     @Override

@@ -27,6 +27,7 @@ class HttpErrorTest {
       delimiter = '|',
       value = {
         "120 | PT2M",
+        "3600000 | PT1H",
         "| PT30S",
         "-1 | PT30S",
         "99999999999999999999 | PT30S",

@@ -15,7 +15,6 @@ import dev.handofffence.fixture.Billing;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
 import java.time.Duration;
-import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -108,17 +107,12 @@ class RetryBudgetTest {
     failAfter(Duration.ZERO);
     billing.advance(ofHours(20));
 
-    for (WorkExit<String> exit :
-        List.<WorkExit<String>>of(
-            WorkExit.snooze("not_ready", ofDays(3)), WorkExit.throttled("http_429", ofDays(3)))) {
-      billing.exitWith(contract, exit);
-      billing.advance(ofHours(71));
-      billing.charge(contract);
-      assertThat(billing.charges()).isZero();
-      assertThat(billing.job("order").attempt()).isOne();
-      billing.advance(ofHours(1));
+    assertDelayedBy(ofDays(3), WorkExit.snooze("not_ready", ofDays(3)));
+    for (int hour = 0; hour < 26; hour++) {
+      assertDelayedBy(ofHours(1), WorkExit.throttled("http_429", ofDays(3)));
     }
 
+    assertThat(billing.job("order").needsAttention()).isTrue();
     assertThat(failAfter(Duration.ZERO)).isEqualTo(WorkState.READY);
   }
 
@@ -148,7 +142,20 @@ class RetryBudgetTest {
   void snoozeOutOfRange_isClamped() {
     assertThat(((WorkExit.Snooze<?>) WorkExit.snooze("c", ofDays(-1))).delay()).hasMillis(100);
     assertThat(((WorkExit.Throttled<?>) WorkExit.throttled("c", ofDays(1_000_000))).delay())
+        .hasHours(1);
+    assertThat(((WorkExit.Snooze<?>) WorkExit.snooze("c", ofDays(1_000_000))).delay())
         .hasDays(3_660);
+  }
+
+  private void assertDelayedBy(Duration delay, WorkExit<String> exit) {
+    billing.exitWith(contract, exit);
+    // The hold of the contract would hide the delay of the job.
+    store.database.execute("UPDATE durable.provider_state SET held_until = NULL");
+    billing.advance(delay.minusMinutes(30));
+    billing.charge(contract);
+    assertThat(billing.charges()).isZero();
+    assertThat(billing.job("order").attempt()).isOne();
+    billing.advance(Duration.ofMinutes(30));
   }
 
   private void enqueue() {

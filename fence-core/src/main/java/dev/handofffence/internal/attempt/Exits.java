@@ -14,7 +14,6 @@ import dev.handofffence.internal.log.FailureLog;
 import dev.handofffence.internal.loop.WorkerConfig;
 import dev.handofffence.internal.store.Place;
 import dev.handofffence.internal.store.StoreCipher;
-import java.time.Duration;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -27,9 +26,6 @@ import org.slf4j.event.Level;
 final class Exits {
 
   private static final Logger LOG = LoggerFactory.getLogger(Exits.class);
-
-  /** The limit that {@code durable.record_responses} puts on a hold. */
-  private static final Duration MAX_HOLD = Duration.ofHours(1);
 
   private final Map<String, Provider> providers;
   private final int maxResultBytes;
@@ -157,7 +153,7 @@ final class Exits {
                 exit.code(),
                 provider == null ? "this contract" : "provider " + provider.name(),
                 isShared ? "all scopes" : "its scope",
-                exit.delay().compareTo(MAX_HOLD) < 0 ? exit.delay() : MAX_HOLD);
+                exit.delay());
     failures.log(LOG, Level.WARN, contract + " hold", message);
   }
 
