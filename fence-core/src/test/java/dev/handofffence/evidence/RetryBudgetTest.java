@@ -17,6 +17,7 @@ import dev.handofffence.operator.AuditInfo;
 import java.time.Duration;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -108,6 +109,20 @@ class RetryBudgetTest {
     billing.advance(ofHours(20));
 
     assertDelayedBy(ofDays(3), WorkExit.snooze("not_ready", ofDays(3)));
+    assertDelayedBy(ofHours(1), WorkExit.throttled("http_429", ofDays(3)));
+
+    assertThat(failAfter(Duration.ZERO)).isEqualTo(WorkState.READY);
+  }
+
+  @Tag("slow")
+  @Test
+  void jobThatIsThrottledForADay_needsAttention_andKeepsItsBudget() {
+    billing
+        .queue()
+        .enqueueAndCommit(contract.request("order", "x").retryPolicy(ONE_DAY.maxAge(ofHours(45))));
+    failAfter(Duration.ZERO);
+    billing.advance(ofHours(20));
+
     for (int hour = 0; hour < 26; hour++) {
       assertDelayedBy(ofHours(1), WorkExit.throttled("http_429", ofDays(3)));
     }
