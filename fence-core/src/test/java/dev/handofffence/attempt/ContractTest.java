@@ -122,7 +122,7 @@ class ContractTest {
         WorkContract.of(
             "notes.unencodable",
             WorkerFixture.TEXT,
-            new FailingCodec("text"),
+            new FailingCodec("custom"),
             ProviderSafety.MANUAL_RESOLUTION);
     Worker.Builder worker = store.worker(contract, SUCCEEDING_EXECUTOR);
     UUID work = store.enqueue(contract);

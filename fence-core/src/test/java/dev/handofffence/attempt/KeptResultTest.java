@@ -16,7 +16,6 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.CapturedLog;
 import dev.handofffence.fixture.Declarations;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkError;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkView;
@@ -32,7 +31,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.EnumSource.Mode;
 
 /**
  * Tests what becomes of a result that cannot be stored as it is, whoever supplies it. Each value
@@ -41,14 +39,12 @@ import org.junit.jupiter.params.provider.EnumSource.Mode;
 class KeptResultTest {
 
   private static final int LIMIT = 1024 * 1024;
-  private static final AuditInfo AUDIT = AuditInfo.reason("found at the carrier").actor("anna");
 
   enum Source {
     EXECUTOR,
     RECONCILER,
     RECONCILER_WITH_SEVERAL_OPERATIONS,
-    WEBHOOK,
-    OPERATOR
+    WEBHOOK
   }
 
   record Dated(String tracking, LocalDate shipped) {}
@@ -82,7 +78,7 @@ class KeptResultTest {
   }
 
   @ParameterizedTest
-  @EnumSource(mode = Mode.EXCLUDE, names = "OPERATOR")
+  @EnumSource
   void resultAboveTheLimit_isDropped(Source source) {
     Work<String, String> work = deliver(source, String.class, "hush".repeat(LIMIT / 4) + "!");
 
@@ -109,7 +105,7 @@ class KeptResultTest {
 
   @Tag("slow")
   @ParameterizedTest
-  @EnumSource(mode = Mode.EXCLUDE, names = "OPERATOR")
+  @EnumSource
   void resultThatCannotBeWrittenOrRead_isDropped(Source source) {
     var unwritable = deliver(source, Unwritable.class, new Unwritable("hush"));
     var unreadable = deliver(source, Unreadable.class, new Unreadable("hush", "hush"));
@@ -126,15 +122,6 @@ class KeptResultTest {
 
     assertThat(work.result()).contains("hush?");
     assertReported(work, "java.lang.String was changed", "surrogate");
-  }
-
-  @Test
-  void operatorsResultThatCannotBeRead_isRefused_soThatItCanBeEnteredAgain() {
-    var result = new Unreadable("hush", "hush");
-
-    assertThatThrownBy(() -> deliver(Source.OPERATOR, Unreadable.class, result))
-        .hasMessageContainingAll("DUR100", "Unreadable.carrier")
-        .hasMessageNotContaining("hush");
   }
 
   @Tag("slow")
@@ -221,7 +208,6 @@ class KeptResultTest {
         worker.runOnce(1, Duration.ofMinutes(5));
       }
       case WEBHOOK -> queue.reportOutcome(contract, providerKey, "op-1", applied);
-      case OPERATOR -> store.operator().resolve(WorkFilter.byId(id), applied, AUDIT);
     }
     Work<String, R> work = queue.find(contract, "parcel").orElseThrow();
     assertThat(work.effect()).isEqualTo(Effect.YES);

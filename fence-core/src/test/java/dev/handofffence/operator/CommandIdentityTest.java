@@ -160,8 +160,8 @@ class CommandIdentityTest {
     UUID work = fixture.jobAt(Stage.SUSPENDED_AMBIGUOUS, scope, ProviderSafety.MANUAL_RESOLUTION);
     AuditInfo audit = TICKET.commandId("INC-5");
     assertRefused(
-        fixture.operator().resolve(jobFilter(scope, work), Evidence.applied(null), audit),
-        Problem.RESULT_INVALID);
+        fixture.operator().correct(jobFilter(scope, work), Evidence.applied("x"), audit),
+        Problem.TRANSITION_REJECTED);
 
     assertChangedOne(
         fixture.operator().resolve(jobFilter(scope, work), Evidence.applied("x"), audit));

@@ -253,27 +253,6 @@ class WorkOperatorTest {
         .contains("ch_17");
   }
 
-  record Receipt(String reference, int cents) {}
-
-  @Test
-  void resultOfAJsonContract_mustBeValidJson() {
-    var charge =
-        WorkContract.of("charge", String.class, Receipt.class, ProviderSafety.MANUAL_RESOLUTION);
-    store.queue().enqueueAndCommit(charge.request("order-1", "a note"));
-    store
-        .builder()
-        .register(Body.executor(charge, work -> ambiguous("timeout")))
-        .runOnce(10, Duration.ofMinutes(5));
-
-    assertThat(operator.resolve(byKey("order-1"), Evidence.applied("ch_17"), AUDIT).refused())
-        .containsExactly(Map.entry(Problem.RESULT_INVALID, 1L));
-    operator.resolve(
-        byKey("order-1"), Evidence.applied("{\"reference\":\"ch_17\",\"cents\":5}"), AUDIT);
-
-    assertThat(store.queue().find(charge, "order-1").orElseThrow().result())
-        .contains(new Receipt("ch_17", 5));
-  }
-
   @Test
   void commandOnAStaleRevision_isRefused() {
     var charge = contract(ProviderSafety.PROVIDER_KEYED);

@@ -294,7 +294,7 @@ class SecretsTest {
 
     @Override
     public String format() {
-      return "text";
+      return "custom";
     }
 
     @Override

@@ -30,6 +30,7 @@ public final class Previews {
   private final List<UUID> providerKeys = new ArrayList<>();
   private long sentAgain;
   private boolean hasReconciler;
+  private boolean hasUnidentifiedSuccess;
 
   /** What a command would do to a job. */
   public record Entry(Job job, Consequence consequence) {}
@@ -65,7 +66,12 @@ public final class Previews {
     counts.merge(label, 1L, Long::sum);
   }
 
+  void addUnidentifiedSuccess() {
+    hasUnidentifiedSuccess = true;
+  }
+
   public Preview build() {
-    return Preview.of(jobs, counts, consequences, sentAgain, providerKeys, hasReconciler);
+    return Preview.of(
+        jobs, counts, consequences, sentAgain, providerKeys, hasReconciler, hasUnidentifiedSuccess);
   }
 }
