@@ -92,7 +92,7 @@ class SecretsTest {
 
   @Test
   void undecodablePayload_isNotLogged() {
-    run(contract(new FailingCodec()), succeedingWith("sent"), Runnable::run);
+    run(contract(new FailingCodec("text")), succeedingWith("sent"), Runnable::run);
 
     assertLogged("DUR109 payload_undecodable, java.lang.IllegalArgumentException");
   }
@@ -101,9 +101,15 @@ class SecretsTest {
   void unencodableResult_isNotLogged() {
     WorkContract<String, String> contract =
         WorkContract.of(
-                "notes.send", WorkerFixture.TEXT, new FailingCodec(), ProviderSafety.PROVIDER_KEYED)
+                "notes.send",
+                WorkerFixture.TEXT,
+                new FailingCodec("custom"),
+                ProviderSafety.PROVIDER_KEYED)
             .idempotencyWindow(Duration.ofHours(24));
-    run(contract, succeedingWith("hush result"), Runnable::run);
+    enqueue(contract);
+    builder()
+        .register(Body.jdbcExecutor(contract, database.runtime(), succeedingWith("hush result")))
+        .runOnce(1, Duration.ofMinutes(5));
 
     assertLogged("result_unencodable, java.lang.IllegalArgumentException");
   }
@@ -216,7 +222,8 @@ class SecretsTest {
         () ->
             WorkQueue.builder(DSL.using(database.runtime(), SQLDialect.POSTGRES))
                 .allowEndpoint("jdbc:hush://hush:hush@hush"));
-    assertNoSecretInError(() -> queue().enqueueAndCommit(request(contract(new FailingCodec()))));
+    assertNoSecretInError(
+        () -> queue().enqueueAndCommit(request(contract(new FailingCodec("text")))));
   }
 
   private static void assertNoSecretInError(ThrowingCallable call) {
@@ -290,12 +297,7 @@ class SecretsTest {
   /**
    * A codec that always fails and, like many parsers, includes its input in the exception message.
    */
-  private static final class FailingCodec implements PayloadCodec<String> {
-
-    @Override
-    public String format() {
-      return "custom";
-    }
+  private record FailingCodec(String format) implements PayloadCodec<String> {
 
     @Override
     public byte[] encode(String value) {
