@@ -24,6 +24,9 @@ select
   pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
   pg_catalog.set_config('jit', 'off', true);
 
+-- CommandSql.LOCK_REFERENCE[0]
+select pg_catalog.pg_advisory_xact_lock(:reference_key);
+
 -- CommandSql.LOCK_SCOPE[0]
 select pg_catalog.pg_advisory_xact_lock_shared(:scope_key);
 

@@ -12,8 +12,7 @@ union
 select durable.permit.work_id
 from durable.permit
 where (
-  cast(:provider_key as uuid) is null
-  and durable.permit.reference = :reference
+  durable.permit.reference = :reference
   and ((durable.permit.scope_key = :scope_key) is true)
   and :contract = (
     select durable.work.contract_name
@@ -23,13 +22,13 @@ where (
       and durable.work.work_id = durable.permit.work_id
     )
   )
+  and cast(:provider_key as uuid) is null
 )
 union
 select durable.outcome.work_id
 from durable.outcome
 where (
-  cast(:provider_key as uuid) is null
-  and durable.outcome.reference = :reference
+  durable.outcome.reference = :reference
   and ((durable.outcome.scope_key = :scope_key) is true)
   and :contract = (
     select durable.work.contract_name
@@ -39,7 +38,11 @@ where (
       and durable.work.work_id = durable.outcome.work_id
     )
   )
+  and cast(:provider_key as uuid) is null
 );
+
+-- MatchSql.FIND_OTHER_JOB[0]: ScopedSql.USE_SCOPE
+-- MatchSql.FIND_OTHER_JOB[1]: MatchSql.OTHER_JOB
 
 -- MatchSql.INSERT[0]
 insert into durable.unmatched_outcome (
@@ -149,6 +152,54 @@ from unnest(
 )
 on conflict
 do nothing;
+
+-- MatchSql.OTHER_JOB
+select durable.permit.work_id
+from durable.permit
+where (
+  durable.permit.reference = :reference
+  and ((durable.permit.scope_key = :scope_key) is true)
+  and (
+    select durable.work.contract_name
+    from durable.work
+    where (
+      durable.work.scope_key = :scope_key
+      and durable.work.work_id = cast(:work_id as uuid)
+    )
+  ) = (
+    select durable.work.contract_name
+    from durable.work
+    where (
+      durable.work.scope_key = :scope_key
+      and durable.work.work_id = durable.permit.work_id
+    )
+  )
+  and durable.permit.work_id <> cast(:work_id as uuid)
+)
+union all
+select durable.outcome.work_id
+from durable.outcome
+where (
+  durable.outcome.reference = :reference
+  and ((durable.outcome.scope_key = :scope_key) is true)
+  and (
+    select durable.work.contract_name
+    from durable.work
+    where (
+      durable.work.scope_key = :scope_key
+      and durable.work.work_id = cast(:work_id as uuid)
+    )
+  ) = (
+    select durable.work.contract_name
+    from durable.work
+    where (
+      durable.work.scope_key = :scope_key
+      and durable.work.work_id = durable.outcome.work_id
+    )
+  )
+  and durable.outcome.work_id <> cast(:work_id as uuid)
+)
+fetch next 1 rows only;
 
 -- MatchSql.POSTPONE
 with

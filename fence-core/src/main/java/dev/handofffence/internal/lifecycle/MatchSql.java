@@ -28,12 +28,14 @@ import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.store.StoreSql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
 import org.jooq.CommonTableExpression;
@@ -42,6 +44,7 @@ import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.Record1;
 import org.jooq.Select;
+import org.jooq.SelectConditionStep;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
@@ -72,6 +75,9 @@ public final class MatchSql {
   private static final Statement FIND =
       Statement.ofRows(matches(SCOPE_KEY, CONTRACT_NAME, PROVIDER_KEY, REFERENCE));
 
+  private static final Statement OTHER_JOB = otherJob();
+  private static final Script FIND_OTHER_JOB = Script.of(ScopedSql.USE_SCOPE, OTHER_JOB);
+
   private static final BoundRowsSql<Unmatched> NEW_ROWS = newRows();
   private static final Script INSERT =
       Script.of(Statement.of(NEW_ROWS.insert(noCondition()).onConflictDoNothing()));
@@ -100,6 +106,15 @@ public final class MatchSql {
             .setNullable(PROVIDER_KEY, providerKey)
             .setNullable(REFERENCE, reference);
     return RoundTrip.query(transaction, FIND, binds).map(row -> row.get(WORK.WORK_ID));
+  }
+
+  /** Finds another job of a job's scope and contract that has the reference. */
+  public static Optional<UUID> findOtherJob(
+      Connection connection, String scope, UUID workId, String reference) throws SQLException {
+    Binds binds = ScopedSql.binds(scope).set(ScopedSql.WORK_ID, workId).set(REFERENCE, reference);
+    return RoundTrip.execute(connection, FIND_OTHER_JOB, binds).of(OTHER_JOB).stream()
+        .map(row -> row.get(WORK.WORK_ID))
+        .findAny();
   }
 
   /** Keeps facts until their jobs appear. Idempotent. */
@@ -165,22 +180,36 @@ public final class MatchSql {
             .from(WORK)
             .where(WORK.PROVIDER_KEY.eq(providerKey))
             .and(isTrue(WORK.SCOPE_KEY.eq(scopeKey).and(WORK.CONTRACT_NAME.eq(contract))));
-    Function<Table<?>, Select<Record1<UUID>>> byReference =
-        table -> {
-          Field<UUID> id = sameColumn(table, WORK.WORK_ID);
-          var ownContract =
-              select(WORK.CONTRACT_NAME)
-                  .from(WORK)
-                  .where(WORK.SCOPE_KEY.eq(scopeKey))
-                  .and(WORK.WORK_ID.eq(id));
-          return select(id)
-              .from(table)
-              .where(providerKey.isNull())
-              .and(sameColumn(table, PERMIT.REFERENCE).eq(reference))
-              .and(isTrue(sameColumn(table, WORK.SCOPE_KEY).eq(scopeKey)))
-              .and(contract.eq(ownContract));
-        };
-    return byKey.union(byReference.apply(PERMIT)).union(byReference.apply(OUTCOME));
+    Function<Table<?>, Select<Record1<UUID>>> inTable =
+        table -> byReference(table, scopeKey, contract, reference).and(providerKey.isNull());
+    return byKey.union(inTable.apply(PERMIT)).union(inTable.apply(OUTCOME));
+  }
+
+  /** Stops at the first match, because any number of jobs can share the ID of a batch. */
+  private static Statement otherJob() {
+    Field<String> contract =
+        field(select(WORK.CONTRACT_NAME).from(WORK).where(ScopedSql.isBoundJob(WORK)));
+    Function<Table<?>, SelectConditionStep<Record1<UUID>>> inTable =
+        table ->
+            byReference(table, ScopedSql.SCOPE_KEY, contract, REFERENCE)
+                .and(sameColumn(table, WORK.WORK_ID).ne(ScopedSql.WORK_ID));
+    return Statement.ofRows(
+        inTable.apply(PERMIT).unionAll(inTable.apply(OUTCOME)).limit(inline(1)));
+  }
+
+  private static SelectConditionStep<Record1<UUID>> byReference(
+      Table<?> table, Field<Long> scopeKey, Field<String> contract, Field<String> reference) {
+    Field<UUID> id = sameColumn(table, WORK.WORK_ID);
+    var ownContract =
+        select(WORK.CONTRACT_NAME)
+            .from(WORK)
+            .where(WORK.SCOPE_KEY.eq(scopeKey))
+            .and(WORK.WORK_ID.eq(id));
+    return select(id)
+        .from(table)
+        .where(sameColumn(table, PERMIT.REFERENCE).eq(reference))
+        .and(isTrue(sameColumn(table, WORK.SCOPE_KEY).eq(scopeKey)))
+        .and(contract.eq(ownContract));
   }
 
   /** Postpones the next check of the due facts, and returns those that name exactly one job. */

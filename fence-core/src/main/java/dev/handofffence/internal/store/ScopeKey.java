@@ -25,4 +25,9 @@ public final class ScopeKey {
   public static long ofWorker(UUID workerId) {
     return of("worker " + workerId);
   }
+
+  /** Returns the key of the advisory lock that an operator's command holds on its reference. */
+  public static long ofReference(String scope, String reference) {
+    return of("reference " + scope + " " + reference);
+  }
 }

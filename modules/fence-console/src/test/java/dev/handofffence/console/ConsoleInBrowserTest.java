@@ -13,8 +13,10 @@ import com.microsoft.playwright.BrowserContext;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.options.AriaRole;
+import dev.handofffence.WorkExit;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -107,6 +109,7 @@ class ConsoleInBrowserTest {
 
   @Test
   void refusedAction_showsTheErrorAndKeepsTheInput() {
+    UUID other = fixture.run("order-4004", "a note", WorkExit.succeeded("paid", "pi_17"));
     fixture.ambiguousJob("order-5004");
     try (BrowserContext context = open("anna", options().setBypassCSP(true))) {
       Page page = context.newPage();
@@ -115,10 +118,10 @@ class ConsoleInBrowserTest {
       page.locator("[name=reference]").fill("pi_17");
       button(page, "Preview").click();
 
-      assertThat(page.getByRole(AriaRole.STATUS)).containsText("enter the provider result");
+      assertThat(page.getByRole(AriaRole.STATUS)).containsText("see job " + other);
       assertThat(page.locator("[name=reference]")).hasValue("pi_17");
       PageChecks.verify(page, "refused");
-      field(page, "Provider result").fill("ch_17");
+      page.locator("[name=reference]").fill("pi_18");
       button(page, "Preview").click();
       confirm(page, "The charge is in the dashboard");
       assertResolved(page);
