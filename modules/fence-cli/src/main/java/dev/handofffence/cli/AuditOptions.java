@@ -10,6 +10,7 @@ class AuditOptions {
 
   @Option(
       names = "--reason",
+      converter = TypedText.class,
       required = true,
       paramLabel = "TEXT",
       description = "The reason, recorded for auditing.")
@@ -17,6 +18,7 @@ class AuditOptions {
 
   @Option(
       names = "--actor",
+      converter = TypedText.class,
       paramLabel = "NAME",
       description = "The name recorded for auditing (default: the OS user).")
   private @Nullable String actor;

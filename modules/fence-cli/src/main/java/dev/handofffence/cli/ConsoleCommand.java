@@ -47,6 +47,7 @@ final class ConsoleCommand extends StoreCommand {
 
   @Option(
       names = "--actor",
+      converter = TypedText.class,
       paramLabel = "NAME",
       description = "The name recorded for auditing (default: the OS user).")
   private @Nullable String actor;

@@ -84,6 +84,23 @@ class RoleNamesTest {
   }
 
   @Test
+  void userWhoCannotCreateRoles_isToldAboutSingleRole() throws IOException {
+    String user = shell.prefix + "_plain";
+    otherRoles.add(user);
+    superuser.execute("create role {0} login password 'test'", name(user));
+    superuser.execute("alter database {0} owner to {1}", name(shell.database), name(user));
+    Map<String, String> environment = shell.environment();
+    environment.putAll(Map.of("PGUSER", user, "PGPASSWORD", "test"));
+
+    Shell.Result result = Shell.run(environment, "init", "--prefix", prefix);
+
+    assertThat(result.exit()).isEqualTo(ExitCode.FAILED);
+    assertThat(result.err()).contains("CREATEROLE", "--single-role").hasLineCount(1);
+    assertThat(init(environment, "--single-role"))
+        .containsEntry("spring.datasource.username", user);
+  }
+
+  @Test
   void nameThatPostgresWouldTruncate_isRefused() {
     Shell.Result result = shell.fence("init", "--prefix", prefix + "éééééé");
 
