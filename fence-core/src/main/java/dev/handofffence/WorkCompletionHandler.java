@@ -40,7 +40,8 @@ public interface WorkCompletionHandler<P, R> {
    * Work#effect effect}, and if an operator retries the job and it finishes again. A call with the
    * effect {@link Effect#YES} commits at most once per job.
    *
-   * @param tx the transaction to write in; do not commit or roll it back
+   * @param tx the transaction to write in; do not commit or roll it back. On another thread, or
+   *     after this method has returned, its statements throw DUR101.
    * @param work the finished job
    * @throws Exception if the callback fails; its writes are rolled back and it is retried later
    */

@@ -3,6 +3,7 @@ package shop;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.handofffence.Handoff;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.Work;
 import dev.handofffence.WorkCompletionHandler;
@@ -274,10 +275,7 @@ class QuarkusJtaTest {
 
   @Test
   void dataSourceThatIgnoresJta_isRejected() {
-    PGSimpleDataSource plain = new PGSimpleDataSource();
-    plain.setUrl(setting("jdbc.url"));
-    plain.setUser(setting("username"));
-    plain.setPassword(setting("password"));
+    DataSource plain = withoutJta();
     JtaTransactions runner = JtaTransactions.of(manager, DSL.using(plain, SQLDialect.POSTGRES));
 
     assertThatThrownBy(() -> runner.inNewTransaction(tx -> calls.incrementAndGet()))
@@ -294,7 +292,117 @@ class QuarkusJtaTest {
     assertThat(logOfAWorkerOn(queue)).doesNotContain("JTA");
   }
 
+  @Test
+  void tx_neverRunsInAnotherTransaction() {
+    List<DSLContext> kept = new CopyOnWriteArrayList<>();
+    executor.completions.put(
+        id,
+        tx -> {
+          kept.add(tx);
+          credit(tx, 1);
+          assertThatThrownBy(CompletableFuture.runAsync(() -> credit(tx, 10))::join)
+              .hasMessageContaining("DUR101");
+        });
+    run();
+    DSLContext db = DSL.using(dataSource, SQLDialect.POSTGRES);
+
+    denyTwoJobs(
+        inJta(db),
+        tx -> {
+          kept.add(tx);
+          QuarkusTransaction.requiringNew().run(() -> credit(tx, 100));
+        });
+
+    assertThat(kept)
+        .hasSize(3)
+        .allSatisfy(
+            tx -> assertThatThrownBy(() -> credit(tx, 1000)).hasMessageContaining("DUR101"));
+    assertThat(purchases.find(id).credit).isEqualTo(1);
+  }
+
+  @Test
+  void enqueue_joinsANestedTransactionOfACallback() {
+    executor.handoffs.put(
+        id,
+        tx -> {
+          QuarkusTransaction.requiringNew()
+              .run(() -> queue.enqueue(ChargeCard.CONTRACT.request(id + ".inner", "")));
+          return false;
+        });
+
+    assertThat(run().code()).contains("denied");
+    assertThat(queue.find(ChargeCard.CONTRACT, id + ".inner")).isPresent();
+  }
+
+  @Test
+  void inWithAJtaTransaction_includesTheServices() {
+    run();
+    DSLContext db = DSL.using(dataSource, SQLDialect.POSTGRES);
+
+    assertThat(denyTwoJobs(inJta(db), tx -> purchases.credit(id, 100))).doesNotContain("in(..)");
+    assertThat(purchases.find(id).credit).isZero();
+  }
+
+  @Test
+  void inWithAnotherTransaction_warnsOncePerContract() {
+    DSLContext db = DSL.using(dataSource, SQLDialect.POSTGRES);
+    DSLContext plain = DSL.using(withoutJta(), SQLDialect.POSTGRES);
+    List<Handoff.Transaction> mistakes =
+        List.of(
+            fence -> db.transaction(fence::execute),
+            fence ->
+                QuarkusTransaction.requiringNew().run(() -> plain.transaction(fence::execute)));
+
+    for (Handoff.Transaction mistake : mistakes) {
+      assertThat(denyTwoJobs(mistake, tx -> {})).containsOnlyOnce("Leave in(..) out");
+    }
+  }
+
+  private static Handoff.Transaction inJta(DSLContext db) {
+    return fence -> QuarkusTransaction.requiringNew().run(() -> fence.execute(db.configuration()));
+  }
+
+  /** Runs two jobs of a new contract, and returns the log. */
+  private String denyTwoJobs(Handoff.Transaction transaction, Consumer<DSLContext> authorization) {
+    var contract =
+        WorkContract.of(
+            "pay-" + UUID.randomUUID(),
+            String.class,
+            String.class,
+            ProviderSafety.MANUAL_RESOLUTION);
+    var definition =
+        WorkDefinition.of(contract)
+            .authorize(
+                (tx, work) -> {
+                  authorization.accept(tx);
+                  return false;
+                })
+            .send(work -> WorkExit.succeeded("sent"))
+            .in(transaction);
+    return logOf(
+        () -> {
+          for (String key : List.of("first", "second")) {
+            queue.enqueueAndCommit(contract.request(key, ""));
+            Worker.builder(queue).register(definition).runOnce(1, TIMEOUT);
+            assertThat(queue.find(contract, key).orElseThrow().code()).contains("denied");
+          }
+        });
+  }
+
+  private static DataSource withoutJta() {
+    PGSimpleDataSource plain = new PGSimpleDataSource();
+    plain.setUrl(setting("jdbc.url"));
+    plain.setUser(setting("username"));
+    plain.setPassword(setting("password"));
+    return plain;
+  }
+
   private static String logOfAWorkerOn(WorkQueue queue) {
+    return logOf(
+        () -> Worker.builder(queue).register(new Refund(tx -> {}).definition()).start().close());
+  }
+
+  private static String logOf(Runnable action) {
     List<String> messages = new CopyOnWriteArrayList<>();
     Handler handler =
         new Handler() {
@@ -312,7 +420,7 @@ class QuarkusJtaTest {
     Logger logger = Logger.getLogger("dev.handofffence");
     logger.addHandler(handler);
     try {
-      Worker.builder(queue).register(new Refund(tx -> {}).definition()).start().close();
+      action.run();
       return String.join("\n", messages);
     } finally {
       logger.removeHandler(handler);

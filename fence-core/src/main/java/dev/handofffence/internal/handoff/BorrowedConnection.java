@@ -38,11 +38,7 @@ final class BorrowedConnection implements AutoCloseable {
 
   /** Acquires the connection, or throws DUR101 if the configuration has none. */
   static BorrowedConnection of(Configuration configuration) {
-    Connection acquired = configuration.connectionProvider().acquire();
-    if (acquired == null) {
-      throw CallersTransaction.required("the Configuration has no connection");
-    }
-    return new BorrowedConnection(configuration, acquired);
+    return new BorrowedConnection(configuration, CallersTransaction.acquire(configuration));
   }
 
   SqlSession session() {

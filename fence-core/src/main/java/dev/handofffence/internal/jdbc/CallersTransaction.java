@@ -6,7 +6,6 @@ import dev.handofffence.internal.sql.SqlFailure;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.jooq.Configuration;
-import org.jooq.ConnectionProvider;
 import org.postgresql.PGConnection;
 
 /** Obtains and validates the connection of a transaction that the application manages. */
@@ -16,16 +15,21 @@ public final class CallersTransaction {
 
   /** Runs a function with the connection of a jOOQ transaction. */
   public static <T> T use(Configuration transaction, SqlFunction<T> action) throws SQLException {
-    ConnectionProvider provider = transaction.connectionProvider();
-    Connection connection = provider.acquire();
-    if (connection == null) {
-      throw required("the Configuration has no connection");
-    }
+    Connection connection = acquire(transaction);
     try {
       return action.apply(connection);
     } finally {
-      provider.release(connection);
+      transaction.connectionProvider().release(connection);
     }
+  }
+
+  /** Returns the connection of a jOOQ transaction, which the caller must release. */
+  public static Connection acquire(Configuration transaction) {
+    Connection connection = transaction.connectionProvider().acquire();
+    if (connection == null) {
+      throw required("the Configuration has no connection");
+    }
+    return connection;
   }
 
   /**

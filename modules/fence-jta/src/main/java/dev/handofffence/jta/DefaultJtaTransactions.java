@@ -171,6 +171,20 @@ final class DefaultJtaTransactions implements JtaTransactions {
     }
   }
 
+  @Override
+  public boolean isBypassedBy(Connection connection) throws SQLException {
+    try {
+      if (manager.getStatus() == Status.STATUS_NO_TRANSACTION) {
+        return true;
+      }
+    } catch (SystemException e) {
+      throw new SQLException("Cannot read the status of the JTA transaction", e);
+    }
+    try (Connection enlisted = database.getConnection()) {
+      return enlisted.unwrap(PGConnection.class) != connection.unwrap(PGConnection.class);
+    }
+  }
+
   private Configuration configuration(ConnectionProvider connections) {
     return db.configuration().derive(new Savepoints()).derive(connections);
   }

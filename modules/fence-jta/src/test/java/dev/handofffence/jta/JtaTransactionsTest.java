@@ -9,9 +9,13 @@ import dev.handofffence.Problem;
 import jakarta.transaction.Status;
 import jakarta.transaction.TransactionManager;
 import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.SQLException;
 import org.jooq.SQLDialect;
 import org.jooq.conf.Settings;
 import org.jooq.impl.DSL;
+import org.jooq.tools.jdbc.MockConnection;
+import org.jooq.tools.jdbc.MockResult;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -24,6 +28,13 @@ class JtaTransactionsTest {
   @ValueSource(ints = {Status.STATUS_NO_TRANSACTION, Status.STATUS_COMMITTED})
   void absentOrCommittedTransaction_isNotJoined(int status) {
     assertTrue(runnerWith(status).current().isEmpty());
+  }
+
+  @Test
+  void withoutAJtaTransaction_theManagerIsBypassed() throws SQLException {
+    Connection own = new MockConnection(query -> new MockResult[0]);
+
+    assertTrue(runnerWith(Status.STATUS_NO_TRANSACTION).isBypassedBy(own));
   }
 
   @Test

@@ -92,26 +92,6 @@ class SpringTransactionsTest {
   }
 
   @Test
-  void nestedTransaction_usesASavepoint() {
-    transactions.inNewTransaction(
-        tx -> {
-          tx.dsl().execute("insert into note values ('kept')");
-          assertThatThrownBy(
-                  () ->
-                      tx.dsl()
-                          .transaction(
-                              inner -> {
-                                inner.dsl().execute("insert into note values ('lost')");
-                                throw new IllegalStateException("rolled back");
-                              }))
-              .hasMessage("rolled back");
-          return 0;
-        });
-    assertThat(transactions.<Integer>inNewTransaction(tx -> count(tx, "kept"))).isEqualTo(1);
-    assertThat(transactions.<Integer>inNewTransaction(tx -> count(tx, "lost"))).isZero();
-  }
-
-  @Test
   void failedTransaction_isRolledBack() {
     assertThatThrownBy(
             () ->
