@@ -5,26 +5,60 @@ import dev.handofffence.spring.FenceProperties.Credentials;
 import dev.handofffence.spring.FenceProperties.SchemaMode;
 import dev.handofffence.store.DatabaseRoles;
 import dev.handofffence.store.WorkStore;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jooq.exception.DataAccessException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.InitializingBean;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.util.ClassUtils;
 
 /**
  * Deploys the library's schema at startup if {@code fence.schema.mode} is {@code deploy}. This
- * happens before the application's Flyway migrations, which can therefore refer to the schema, and
- * before other beans use the database.
+ * happens before the application's migrations, which can therefore refer to the schema, and before
+ * other beans use the database.
  */
 final class SchemaDeployment implements InitializingBean {
 
   private static final String INSUFFICIENT_PRIVILEGE = "42501";
 
+  /** The types of the beans that run Liquibase and Flyway, in Spring Boot 3 and 4. */
+  private static final List<String> MIGRATORS =
+      List.of(
+          "liquibase.integration.spring.SpringLiquibase",
+          "org.flywaydb.core.Flyway",
+          "org.springframework.boot.autoconfigure.flyway.FlywayMigrationInitializer",
+          "org.springframework.boot.flyway.autoconfigure.FlywayMigrationInitializer");
+
   private final FenceProperties properties;
   private final Database database;
+  private final ConfigurableListableBeanFactory beans;
 
-  SchemaDeployment(FenceProperties properties, Database database) {
+  SchemaDeployment(
+      FenceProperties properties, Database database, ConfigurableListableBeanFactory beans) {
     this.properties = properties;
     this.database = database;
+    this.beans = beans;
+  }
+
+  /**
+   * In {@code check} mode, lets Spring run the application's migrations, which may include the
+   * library's.
+   *
+   * <p>{@code DependsOnDatabaseInitialization} would also wait in {@code deploy} mode, and for a
+   * deferred JPA initialization. A migration or an entity listener that uses the queue would then
+   * be a circular dependency.
+   */
+  void awaitSchema() {
+    if (properties.schema().mode() == SchemaMode.CHECK) {
+      ClassLoader loader = beans.getBeanClassLoader();
+      MIGRATORS.stream()
+          .filter(type -> ClassUtils.isPresent(type, loader))
+          .map(type -> ClassUtils.resolveClassName(type, loader))
+          .flatMap(type -> Stream.of(beans.getBeanNamesForType(type, false, false)))
+          .forEach(beans::getBean);
+    }
   }
 
   @Override

@@ -13,4 +13,10 @@ final class SchemaDeploymentDetector extends AbstractBeansOfTypeDatabaseInitiali
   protected Set<Class<?>> getDatabaseInitializerBeanTypes() {
     return Set.of(SchemaDeployment.class);
   }
+
+  /** Initializers run in the order of their detectors, and the class path would decide a tie. */
+  @Override
+  public int getOrder() {
+    return HIGHEST_PRECEDENCE;
+  }
 }

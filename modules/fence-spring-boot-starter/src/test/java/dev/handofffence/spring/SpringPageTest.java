@@ -193,6 +193,7 @@ class SpringPageTest {
                             "--server.forward-headers-strategy=framework",
                             "--server.request.header.forwarded.use-prefix=true",
                             "--spring.flyway.enabled=false",
+                            "--spring.liquibase.enabled=false",
                             "--fence.schema.mode=deploy",
                             "--fence.worker.enabled=false",
                             "--fence.stripe.account=acct_1",
@@ -299,6 +300,7 @@ class SpringPageTest {
             "--spring.config.location="
                 + folder.resolve("src/main/resources/application.yml").toUri(),
             "--spring.flyway.enabled=false",
+            "--spring.liquibase.enabled=false",
             "--server.port=0"));
   }
 
