@@ -2,11 +2,22 @@ package dev.handofffence.spring;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.bind.BindException;
+import org.springframework.boot.context.properties.bind.UnboundConfigurationPropertiesException;
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.diagnostics.FailureAnalyzer;
+import org.springframework.core.Ordered;
+import org.springframework.core.annotation.Order;
+import org.springframework.core.convert.ConverterNotFoundException;
 
-/** Describes a startup failure and how to fix it. */
+/**
+ * Describes a startup failure and how to fix it. It precedes Spring Boot's analyzers, which print
+ * the value of a misnamed property, even if that is a secret.
+ */
+@Order(Ordered.HIGHEST_PRECEDENCE)
 final class FenceFailureAnalyzer implements FailureAnalyzer {
 
   @Override
@@ -25,6 +36,9 @@ final class FenceFailureAnalyzer implements FailureAnalyzer {
       return new FailureAnalysis(setup.problem(), setup.fix(), setup);
     } else if (cause instanceof FenceException fenceException) {
       return new FailureAnalysis(fenceException.getMessage(), fix(fenceException), fenceException);
+    } else if (cause instanceof BindException binding
+        && FenceProperties.includes(binding.getName())) {
+      return misnamedProperties(binding);
     } else if (cause instanceof UnsupportedClassVersionError error && isJooqError(error)) {
       return new FailureAnalysis(
           "The application's jOOQ version does not support Java "
@@ -35,6 +49,27 @@ final class FenceFailureAnalyzer implements FailureAnalyzer {
           error);
     }
     return null;
+  }
+
+  private static @Nullable FailureAnalysis misnamedProperties(BindException failure) {
+    String fix = "Correct the name or remove the property. See docs/reference/configuration.md.";
+    if (failure.getCause() instanceof UnboundConfigurationPropertiesException unbound) {
+      return new FailureAnalysis(
+          unbound.getUnboundProperties().stream()
+              .map(FenceFailureAnalyzer::describeUnknown)
+              .collect(Collectors.joining(System.lineSeparator())),
+          fix,
+          failure);
+    } else if (failure.getCause() instanceof ConverterNotFoundException) {
+      return new FailureAnalysis(
+          failure.getName() + " is a group of properties, and cannot have a value.", fix, failure);
+    }
+    return null;
+  }
+
+  private static String describeUnknown(ConfigurationProperty property) {
+    return "The property %s is unknown. Origin: %s"
+        .formatted(property.getName(), property.getOrigin());
   }
 
   private static boolean isJooqError(UnsupportedClassVersionError error) {

@@ -7,12 +7,10 @@ import dev.handofffence.Limit;
 import dev.handofffence.Provider;
 import dev.handofffence.WorkDefinition;
 import java.time.Duration;
-import java.time.temporal.ChronoUnit;
 import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
-import org.springframework.boot.convert.DurationUnit;
 
 /**
  * The limits of a provider. They are configured under {@code fence.providers.NAME}. Omitted values
@@ -29,13 +27,11 @@ record ProviderSettings(
    *
    * @param concurrency Maximum number of the provider's jobs that workers may own at the same time.
    * @param rate Maximum number of attempts per period.
-   * @param period Period of the rate, in seconds if it has no unit. Defaults to the period declared
-   *     in the code, or to 1 s if the code declares no rate.
+   * @param period Period of the rate. Defaults to the period declared in the code, or to 1 s if the
+   *     code declares no rate.
    */
   record LimitSettings(
-      @Nullable Integer concurrency,
-      @Nullable Integer rate,
-      @DurationUnit(ChronoUnit.SECONDS) @Nullable Duration period) {
+      @Nullable Integer concurrency, @Nullable Integer rate, @Nullable Duration period) {
 
     /**
      * Returns the limit declared in the code, with each configured value replacing the declared

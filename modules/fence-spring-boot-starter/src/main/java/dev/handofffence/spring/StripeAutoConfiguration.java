@@ -10,12 +10,14 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
 import org.springframework.core.env.Environment;
 
 /** Provides the Stripe account, even without a queue, because definition beans depend on it. */
 @AutoConfiguration
 @ConditionalOnClass(StripeAccount.class)
 @EnableConfigurationProperties(FenceProperties.class)
+@Import(DurationUnits.class)
 class StripeAutoConfiguration {
 
   @Bean
