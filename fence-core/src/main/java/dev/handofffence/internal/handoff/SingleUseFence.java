@@ -9,6 +9,7 @@ import dev.handofffence.WorkContext;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.jooq.Configuration;
 import org.jooq.exception.DataAccessException;
 import org.jspecify.annotations.Nullable;
@@ -20,14 +21,20 @@ import org.jspecify.annotations.Nullable;
 final class SingleUseFence implements Handoff.Fence {
 
   private final InvocationFence fence;
+  private final Consumer<Configuration> beforeCallback;
   private final WorkContext.Callback callback;
   private final CancellationToken token;
   private final AtomicBoolean isUsed = new AtomicBoolean();
   private final AtomicReference<@Nullable RuntimeException> firstFailure = new AtomicReference<>();
   private volatile @Nullable HandoffResult prepared;
 
-  SingleUseFence(InvocationFence fence, WorkContext.Callback callback, CancellationToken token) {
+  SingleUseFence(
+      InvocationFence fence,
+      Consumer<Configuration> beforeCallback,
+      WorkContext.Callback callback,
+      CancellationToken token) {
     this.fence = fence;
+    this.beforeCallback = beforeCallback;
     this.callback = callback;
     this.token = token;
   }
@@ -67,7 +74,12 @@ final class SingleUseFence implements Handoff.Fence {
       if (isUsed.getAndSet(true)) {
         throw misused();
       }
-      prepared = fence.prepare(transaction, callback, token);
+      WorkContext.Callback checked =
+          tx -> {
+            beforeCallback.accept(transaction);
+            return callback.authorizeAndRecord(tx);
+          };
+      prepared = fence.prepare(transaction, checked, token);
       token.throwIfCanceled();
     } catch (RuntimeException e) {
       firstFailure.compareAndSet(null, e);
