@@ -35,7 +35,7 @@ public final class Reachability {
 
   /** Annotations that name classes for picocli, Spring or JUnit to instantiate. */
   private static final Set<String> REGISTRATION_ANNOTATIONS =
-      Set.of("Command", "Option", "Conditional", "ExtendWith");
+      Set.of("Command", "Option", "Conditional", "Import", "ExtendWith");
 
   /** Supertypes of the classes that Spring Boot instantiates from {@code spring.factories}. */
   private static final Set<String> SPRING_FACTORIES =
