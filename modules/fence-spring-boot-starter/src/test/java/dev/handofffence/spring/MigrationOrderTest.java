@@ -7,6 +7,7 @@ import dev.handofffence.operator.WorkOperator;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import javax.sql.DataSource;
 import org.flywaydb.core.api.migration.BaseJavaMigration;
@@ -42,6 +43,12 @@ class MigrationOrderTest {
   /** The application's migration, which needs the library's schema. */
   private static final String MIGRATION = "create view jobs as table durable.work_status";
 
+  /** Spring starts JPA, and therefore the migrations, before any other bean. */
+  private static final String WITHOUT_JPA =
+      "--spring.autoconfigure.exclude="
+          + "org.springframework.boot.autoconfigure.orm.jpa.HibernateJpaAutoConfiguration,"
+          + "org.springframework.boot.hibernate.autoconfigure.HibernateJpaAutoConfiguration";
+
   @TempDir Path directory;
 
   /** Uses the queue before Spring has created any bean of a migration tool. */
@@ -75,7 +82,7 @@ class MigrationOrderTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"CHECK_LIQUIBASE, FIRST", "DEPLOY_DEFERRED_SCRIPT, LAST"})
+  @CsvSource({"CHECK_LIQUIBASE, FIRST", "DEPLOY_LIQUIBASE, LAST", "DEPLOY_DEFERRED_SCRIPT, LAST"})
   void application_starts(Setup setup, StarterPosition position) throws IOException {
     try (var context = start(setup, position, Application.class)) {
       assertThat(context.getBean(WorkQueue.class).find(Ping.CONTRACT, "early")).isPresent();
@@ -89,7 +96,7 @@ class MigrationOrderTest {
 
   @Tag("slow")
   @ParameterizedTest
-  @CsvSource({"CHECK_FLYWAY, FIRST", "DEPLOY_LIQUIBASE, LAST"})
+  @CsvSource({"CHECK_FLYWAY, FIRST", "DEPLOY_FLYWAY, FIRST"})
   void otherSetups_start(Setup setup, StarterPosition position) throws IOException {
     application_starts(setup, position);
   }
@@ -120,6 +127,10 @@ class MigrationOrderTest {
 
   private ConfigurableApplicationContext start(
       Setup setup, StarterPosition position, Class<?>... beans) throws IOException {
+    List<String> settings = new ArrayList<>(settingsOf(setup));
+    if (setup != Setup.DEPLOY_DEFERRED_SCRIPT) {
+      settings.add(WITHOUT_JPA);
+    }
     return new SpringApplicationBuilder(beans)
         .web(WebApplicationType.NONE)
         .resourceLoader(new DefaultResourceLoader(position.classLoader()))
@@ -127,7 +138,7 @@ class MigrationOrderTest {
             "fence.schema.mode=" + (setup.name().startsWith("DEPLOY") ? "deploy" : "check"),
             "spring.flyway.enabled=" + setup.name().endsWith("FLYWAY"),
             "spring.data.jpa.repositories.enabled=false")
-        .run(TestDatabase.empty().settings(settingsOf(setup).toArray(String[]::new)));
+        .run(TestDatabase.empty().settings(settings.toArray(String[]::new)));
   }
 
   private List<String> settingsOf(Setup setup) throws IOException {
