@@ -199,7 +199,7 @@ public interface TestWorker {
   /**
    * Lets authorizations read the given tables without a lock in {@link #verifyFailureModes}. By
    * default, it reports every read in the handoff's transaction that has no locking clause, such as
-   * {@code FOR SHARE}. Exempt a table if it cannot revoke a job, or if a lock that the
+   * {@code FOR NO KEY UPDATE}. Exempt a table if it cannot revoke a job, or if a lock that the
    * authorization took earlier protects it. Exemptions accumulate, and last as long as this worker.
    *
    * <p>Do not exempt the table of a JPA entity that you lock, because Hibernate can keep its old
