@@ -11,6 +11,7 @@ CREATE TABLE orders
     amount_cents bigint  NOT NULL,
     payment      text,
     reference    text,
+    is_canceled  boolean NOT NULL DEFAULT false,
     PRIMARY KEY (id, customer_id)
 );
 

@@ -66,6 +66,7 @@ record ExplicitSendPayout(DSLContext dsl, PayoutProvider provider)
           e instanceof FenceException refused ? refused.problem().code() : "handoff_failed");
     }
     // Outside the try block, because an exception from the provider is an ambiguous outcome.
-    return succeeded(provider.send(work.providerKey(), work.payload()));
+    String payoutId = provider.send(work.providerKey(), work.payload());
+    return succeeded(payoutId, payoutId);
   }
 }

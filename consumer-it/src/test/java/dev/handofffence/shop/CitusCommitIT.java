@@ -133,10 +133,23 @@ class CitusCommitIT {
   }
 
   @Test
-  void jobVisibleBeforeItsOrder_completionCallbackIsRetried() {
+  void jobVisibleBeforeItsOrder_isNotDenied() {
     commitOrderOnlyOnTheCoordinator();
 
     shop.runOnce(shop.chargeCard.definition());
+    assertThat(shop.charges).isEmpty();
+    shop.recover();
+    shop.runOnce(shop.chargeCard.definition());
+
+    assertThat(shop.charges).hasSize(1);
+    assertThat(shop.payments()).containsExactly("YES");
+  }
+
+  @Test
+  void jobVisibleBeforeItsOrder_completionCallbackIsRetried() {
+    commitOrderOnlyOnTheCoordinator();
+
+    shop.runOnce(shop.onHandoff(tx -> true));
     shop.recover();
     shop.runOnce(shop.chargeCard.definition());
 
@@ -164,7 +177,7 @@ class CitusCommitIT {
     var executor =
         shop.onHandoff(
             tx -> {
-              tx.fetchSingle("SELECT id FROM customer WHERE id = 1 FOR SHARE");
+              tx.fetchSingle("SELECT id FROM customer WHERE id = 1 FOR NO KEY UPDATE");
               return tx.fetch("SELECT id FROM orders WHERE customer_id = 1").isNotEmpty();
             });
     DSLContext node = DSL.using(shop.nodeOf(1).superuser(shop.name), SQLDialect.POSTGRES);

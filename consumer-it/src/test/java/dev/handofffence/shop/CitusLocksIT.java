@@ -372,7 +372,7 @@ class CitusLocksIT {
   }
 
   private static boolean mayCharge(DSLContext tx) {
-    return tx.fetchSingle("SELECT may_charge FROM customer WHERE id = 1 FOR SHARE")
+    return tx.fetchSingle("SELECT may_charge FROM customer WHERE id = 1 FOR NO KEY UPDATE")
         .get(0, boolean.class);
   }
 

@@ -9,7 +9,7 @@ import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
 /**
- * A variant of {@link SendPayout} as a definition with a plain JDBC transaction, as shown in
+ * A variant of {@link SendPayout} with a plain JDBC transaction, as shown in
  * docs/guides/handoff.md.
  */
 record JdbcSendPayout(DataSource dataSource, PayoutProvider provider) {
@@ -18,6 +18,7 @@ record JdbcSendPayout(DataSource dataSource, PayoutProvider provider) {
     return WorkDefinition.of(SendPayout.CONTRACT)
         .authorize(SendPayout::authorizeAndRecord)
         .send(work -> succeeded(provider.send(work.providerKey(), work.payload())))
+        .reference(payoutId -> payoutId)
         .in(
             fence -> {
               try (Connection connection = dataSource.getConnection()) {

@@ -199,7 +199,7 @@ class PlainFlywayTest {
   }
 
   private void assertJobSucceeds() {
-    db.insertInto(CUSTOMER).values(1, true).execute();
+    db.insertInto(CUSTOMER, CUSTOMER.ID, CUSTOMER.MAY_CHARGE).values(1, true).execute();
     Bank bank = new Bank(db);
     WorkQueue queue = WorkQueue.of(DSL.using(dataSource, SQLDialect.POSTGRES));
     UUID order = new Orders(db, queue).create(1, 1999);

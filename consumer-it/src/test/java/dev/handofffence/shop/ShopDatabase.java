@@ -67,7 +67,10 @@ final class ShopDatabase implements AutoCloseable {
     DataSource dataSource = createRole(superuser);
     Shop.deploy(dataSource);
     DSLContext shop = DSL.using(dataSource, SQLDialect.POSTGRES);
-    shop.insertInto(CUSTOMER).values(CUSTOMER_1, true).values(CUSTOMER_2, false).execute();
+    shop.insertInto(CUSTOMER, CUSTOMER.ID, CUSTOMER.MAY_CHARGE)
+        .values(CUSTOMER_1, true)
+        .values(CUSTOMER_2, false)
+        .execute();
     // Records one row per committed completion callback.
     shop.execute("CREATE TABLE completions (order_id uuid, payment text)");
     shop.execute(

@@ -89,6 +89,30 @@ class ShopTest {
   }
 
   @Test
+  void canceledOrder_isNotCharged() {
+    UUID order = shop.orders.create(CUSTOMER_1, 1999);
+    shop.db.update(ORDERS).set(ORDERS.IS_CANCELED, true).execute();
+
+    shop.runOnce(bank);
+
+    assertThat(bank.calls()).isZero();
+    assertThat(shop.payment(order)).isEqualTo("NO");
+  }
+
+  @Test
+  void missingOrder_isChargedOnlyOnceItAppears() {
+    UUID order = shop.orders.create(CUSTOMER_1, 1999);
+    shop.db.deleteFrom(ORDERS).execute();
+
+    shop.runOnce(bank);
+    assertThat(bank.calls()).isZero();
+
+    shop.db.execute("INSERT INTO orders VALUES (?, ?, 1999)", order, CUSTOMER_1);
+    shop.takeOver(order, bank);
+    assertThat(bank.calls()).isOne();
+  }
+
+  @Test
   void declinedCard_failsTheJob() {
     UUID order = shop.orders.create(CUSTOMER_1, 1999);
 

@@ -27,6 +27,7 @@ class TenantsTest {
   @Test
   void sameKeyInTwoScopes_createsTwoPayments() {
     Bank bank = new Bank(shop.db);
+    shop.db.execute("INSERT INTO orders VALUES (?, ?, 1999)", charge.orderId(), CUSTOMER_1);
     books.enqueueAndCommit(ChargeCard.CONTRACT.request("order-1", charge));
     toys.enqueueAndCommit(ChargeCard.CONTRACT.request("order-1", charge));
 
