@@ -2,6 +2,7 @@ package shop;
 
 import jakarta.persistence.Entity;
 import jakarta.persistence.Id;
+import jakarta.persistence.Version;
 import org.hibernate.annotations.DynamicUpdate;
 
 /** A customer, who can revoke the authorization for charges at any time. */
@@ -12,4 +13,5 @@ class Customer {
   String stripeId = "";
   String email = "";
   boolean mayCharge;
+  @Version int version; // an outdated copy must not be merged
 }

@@ -13,6 +13,13 @@ import jakarta.persistence.Query;
 public record Locks(EntityManager entities) {
 
   public boolean exists(Class<?> type, String condition, Object... arguments) {
+    return !ids(type, condition, arguments)
+        .setLockMode(PESSIMISTIC_WRITE)
+        .getResultList()
+        .isEmpty();
+  }
+
+  public boolean existsShared(Class<?> type, String condition, Object... arguments) {
     return !ids(type, condition, arguments).setLockMode(PESSIMISTIC_READ).getResultList().isEmpty();
   }
 

@@ -3,6 +3,7 @@ package shop;
 import jakarta.persistence.Entity;
 import jakarta.persistence.Id;
 import jakarta.persistence.Table;
+import jakarta.persistence.Version;
 import java.util.UUID;
 import org.hibernate.annotations.DynamicUpdate;
 import org.jspecify.annotations.Nullable;
@@ -19,4 +20,5 @@ class ShopOrder {
   boolean deleted;
   String payment = "open";
   @Nullable String reference;
+  @Version int version; // an outdated copy must not be merged
 }

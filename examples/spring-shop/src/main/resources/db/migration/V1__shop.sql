@@ -3,7 +3,8 @@ CREATE TABLE customer
     id         integer PRIMARY KEY,
     stripe_id  text    NOT NULL,
     email      text    NOT NULL,
-    may_charge boolean NOT NULL
+    may_charge boolean NOT NULL,
+    version    integer NOT NULL DEFAULT 0
 );
 
 CREATE TABLE orders
@@ -14,7 +15,8 @@ CREATE TABLE orders
     canceled     boolean NOT NULL,
     deleted      boolean NOT NULL,
     payment      text    NOT NULL,
-    reference    text
+    reference    text,
+    version      integer NOT NULL DEFAULT 0
 );
 
 COMMENT ON COLUMN orders.payment IS 'open, paid, refunding, refunded, refund_failed, repaid_twice, or the code of an unsuccessful charge.';

@@ -280,7 +280,9 @@ class OrderingRecipesTest {
   }
 
   boolean isAuthorized(DSLContext tx, Work<Long, String> capture) {
-    return tx.fetch("SELECT 1 FROM orders WHERE id = ? AND NOT is_deleted FOR SHARE", capture.key())
+    return tx.fetch(
+                "SELECT 1 FROM orders WHERE id = ? AND NOT is_deleted FOR NO KEY UPDATE",
+                capture.key())
             .isNotEmpty()
         && queue
             .in(tx.configuration())

@@ -16,11 +16,13 @@ import dev.handofffence.worker.Worker;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.FlushModeType;
 import jakarta.persistence.NoResultException;
+import jakarta.persistence.OptimisticLockException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -45,6 +47,8 @@ public abstract class JpaLockChecks {
   private static final int PAYOUTS = 20;
   private static final String REVOKE = "authorized = false";
   private static final String CREDIT = "balance = balance + 1";
+  private static final String INSERT_PAYOUT =
+      "insert into payout (id, plain_id, associated_id, versioned_id, joined_id, split_id) values (0, 1, 1, 1, 1, 1)";
 
   protected static final WorkContract<String, String> CONTRACT =
       WorkContract.of("payout", String.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
@@ -187,6 +191,57 @@ public abstract class JpaLockChecks {
         .runOnce(PAYOUTS, TIMEOUT);
 
     assertThat(balance(mapping)).isEqualTo(PAYOUTS);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  protected void authorization_excludesOtherJobsButNotAForeignKey(Mapping mapping) {
+    inTransaction(
+        () -> {
+          assertThat(mayPay(mapping)).isTrue();
+
+          assertThat(commitsElsewhere("select from " + mapping.table + " for share"))
+              .as("shared")
+              .isFalse();
+          assertThat(commitsElsewhere(INSERT_PAYOUT)).as("referenced").isTrue();
+        });
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  protected void sharedAuthorization_blocksARevocationButNotOtherJobs(Mapping mapping) {
+    inTransaction(
+        () -> {
+          assertThat(locks().existsShared(mapping.type, "id = ?1 and authorized", 1)).isTrue();
+
+          assertThat(commitsElsewhere("select from " + mapping.table + " for share"))
+              .as("shared")
+              .isTrue();
+          assertThat(commitsElsewhere(mapping.update(REVOKE))).as("revoked").isFalse();
+        });
+  }
+
+  /** Needs {@code @DynamicUpdate}, because the statement does not change the version. */
+  @Test
+  protected void edit_keepsARevocationByAStatement() {
+    inTransaction(
+        () -> {
+          entities().find(Seller.Versioned.class, 1).credit();
+          assertThat(commitsElsewhere("update versioned_seller set " + REVOKE)).isTrue();
+        });
+
+    inTransaction(() -> assertThat(mayPay(Mapping.VERSIONED)).isFalse());
+  }
+
+  /** Needs {@code @Version}, because a merge takes the old value for an edit. */
+  @Test
+  protected void mergeOfAnOutdatedCopy_keepsARevocation() {
+    var copy = new AtomicReference<Seller>();
+    inTransaction(() -> copy.set(entities().find(Seller.Versioned.class, 1)));
+    assertThat(commitsElsewhere(Mapping.VERSIONED.update(REVOKE))).isTrue();
+
+    assertThatThrownBy(() -> inTransaction(() -> entities().merge(copy.get())))
+        .isInstanceOf(OptimisticLockException.class);
   }
 
   /** In the default flush mode, the locking query would flush too. */

@@ -9,6 +9,7 @@ import jakarta.persistence.ManyToOne;
 import jakarta.persistence.MappedSuperclass;
 import jakarta.persistence.SecondaryTable;
 import jakarta.persistence.Version;
+import org.hibernate.annotations.DynamicUpdate;
 import org.jspecify.annotations.Nullable;
 
 /** A seller, in each of the mappings that change how Hibernate locks it. */
@@ -32,6 +33,7 @@ public class Seller {
   }
 
   @Entity(name = "versioned_seller")
+  @DynamicUpdate
   public static class Versioned extends Seller {
     @Version int version;
   }

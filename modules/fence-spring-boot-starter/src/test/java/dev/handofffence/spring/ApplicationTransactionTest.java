@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Effect;
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExit;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
 import javax.sql.DataSource;
 import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
@@ -32,8 +34,16 @@ import org.springframework.transaction.support.TransactionTemplate;
 @SuppressWarnings("NullAway.Init") // each test calls start
 class ApplicationTransactionTest {
 
-  private final WorkContract<String, String> contract =
-      WorkContract.of("payout", String.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
+  private static final Payout ANNA = new Payout("anna", 1);
+
+  record Payout(String seller, long cents) {}
+
+  interface Bank {
+    WorkExit<String> pay(UUID key, Payout payout);
+  }
+
+  private final WorkContract<Payout, String> contract =
+      WorkContract.of("payout", Payout.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
   private final FakeProvider<String> bank = FakeProvider.returning(() -> "po_1");
 
   /** What the bank answers before it accepts a payout. */
@@ -65,19 +75,44 @@ class ApplicationTransactionTest {
   void everyFailureMode_paysAtMostOnce() {
     start(SmallContext.OneDatabase.class);
 
-    worker.verifyFailureModes(() -> contract.request(UUID.randomUUID().toString(), "anna"), bank);
+    worker.verifyFailureModes(() -> contract.request(UUID.randomUUID().toString(), ANNA), bank);
+  }
+
+  /** The first reservation commits only when the second job is waiting for it, or has ended. */
+  @Test
+  void overlappingPayouts_doNotOverdrawTheSeller() {
+    start(SmallContext.OneDatabase.class);
+    var payout = new Payout("anna", 600);
+    WorkQueue queue = context.getBean(WorkQueue.class);
+    queue.enqueueAndCommit(contract.request("first", payout).delay(Duration.ofDays(1)));
+    var first = queue.find(contract, "first").orElseThrow();
+    var second = new FutureTask<>(() -> worker.run(contract.request("second", payout)));
+    String waiters = "select 1 from pg_locks where pg_backend_pid() = any (pg_blocking_pids(pid))";
+
+    dsl.transaction(
+        tx -> {
+          assertThat(reserve(tx.dsl(), first)).isTrue();
+          new Thread(second).start();
+          Eventually.that(
+              () -> assertThat(second.isDone() || tx.dsl().fetch(waiters).isNotEmpty()).isTrue());
+        });
+
+    assertThat(second).succeedsWithin(Duration.ofMinutes(5));
+    assertThat(bank.calls()).isEmpty();
+    assertThat(reservations()).containsExactly("first");
   }
 
   private void verifyDenialDeclineAndRetry() {
-    assertThat(worker.run(contract.request("denied", "nobody")).code()).contains("denied");
+    assertThat(worker.run(contract.request("denied", new Payout("nobody", 1))).code())
+        .contains("denied");
     assertThat(reservationsAtSend).isEmpty();
 
     refusals.add(WorkExit.rejected("declined"));
-    assertThat(worker.run(contract.request("declined", "anna")).effect()).isEqualTo(Effect.NO);
+    assertThat(worker.run(contract.request("declined", ANNA)).effect()).isEqualTo(Effect.NO);
     assertThat(reservations()).isEmpty();
 
     refusals.add(WorkExit.retryBeforeEffect("busy"));
-    worker.run(contract.request("retried", "anna"));
+    worker.run(contract.request("retried", ANNA));
     worker.advance(Duration.ofMinutes(1));
 
     assertThat(bank.calls()).hasSize(1);
@@ -85,42 +120,52 @@ class ApplicationTransactionTest {
     assertThat(reservations()).containsExactly("retried");
   }
 
-  private WorkDefinition<String, String> definition(TransactionTemplate transactions) {
+  boolean reserve(DSLContext tx, Work<Payout, String> work) {
+    String seller = work.payload().seller();
+    var earned = tx.fetchOne("select earned from seller where name = ? for no key update", seller);
+    if (earned == null) {
+      return false;
+    }
+    insertReservation(tx, work); // a denial rolls this back
+    var reserved = tx.fetchSingle("select sum(cents) from reservation where seller = ?", seller);
+    return reserved.into(long.class) <= earned.into(long.class);
+  }
+
+  void insertReservation(DSLContext tx, Work<Payout, String> work) {
+    tx.execute(
+        "insert into reservation values (?, ?, ?) on conflict (job_key) do nothing",
+        work.key(),
+        work.payload().seller(),
+        work.payload().cents());
+  }
+
+  WorkDefinition<Payout, String> sendPayout(TransactionTemplate transactions, Bank bank) {
     return WorkDefinition.of(contract)
-        .execute(
-            work ->
-                work.handOff(tx -> mayPay(tx, work.payload()))
-                    .in(
-                        fence ->
-                            transactions.executeWithoutResult(
-                                status -> {
-                                  fence.execute(dsl.configuration());
-                                  dsl.execute(
-                                      "insert into reservation values (?) on conflict do nothing",
-                                      work.key());
-                                }))
-                    .thenSend(key -> pay(key, work.payload())))
+        .authorize(this::reserve)
+        .send(work -> bank.pay(work.providerKey(), work.payload()))
+        .reference(payoutId -> payoutId)
+        .in(
+            fence ->
+                transactions.executeWithoutResult(status -> fence.execute(dsl.configuration())))
         .onCompletion(
-            (tx, job) -> {
-              if (job.effect() == Effect.NO) {
-                tx.execute("delete from reservation where payout_id = ?", job.key());
+            (tx, work) -> {
+              if (work.effect() == Effect.NO) {
+                tx.execute("delete from reservation where job_key = ?", work.key());
               } else { // late evidence can change the effect after a release
-                tx.execute("insert into reservation values (?) on conflict do nothing", job.key());
+                insertReservation(tx, work);
               }
             });
   }
 
-  private static boolean mayPay(DSLContext tx, String seller) {
-    return tx.fetchOptional("select name from seller where name = ? for share", seller).isPresent();
-  }
-
-  private WorkExit<String> pay(UUID key, String seller) {
+  private WorkExit<String> pay(UUID key, Payout payout) {
     reservationsAtSend.add(reservations().size());
-    return refusals.isEmpty() ? WorkExit.succeeded(seller + bank.call(key)) : refusals.remove(0);
+    return refusals.isEmpty()
+        ? WorkExit.succeeded(payout.seller() + bank.call(key))
+        : refusals.remove(0);
   }
 
   private List<String> reservations() {
-    return dsl.fetch("select payout_id from reservation").into(String.class);
+    return dsl.fetch("select job_key from reservation").into(String.class);
   }
 
   private void start(Class<?> beans) {
@@ -129,10 +174,11 @@ class ApplicationTransactionTest {
     context = SmallContext.start(database, Map.of(), beans);
     DataSource source = context.getBean(DataSource.class);
     dsl = DSL.using(new TransactionAwareDataSourceProxy(source), SQLDialect.POSTGRES);
-    dsl.execute("create table seller as select 'anna' as name");
-    dsl.execute("create table reservation (payout_id text primary key)");
+    dsl.execute("create table seller as select 'anna' as name, 1000 as earned");
+    dsl.execute("create table reservation (job_key text primary key, seller text, cents bigint)");
     var transactions = new TransactionTemplate(context.getBean(PlatformTransactionManager.class));
     worker =
-        TestWorker.on(context.getBean(WorkQueue.class), source).register(definition(transactions));
+        TestWorker.on(context.getBean(WorkQueue.class), source)
+            .register(sendPayout(transactions, this::pay));
   }
 }

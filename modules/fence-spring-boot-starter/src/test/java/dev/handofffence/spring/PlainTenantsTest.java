@@ -117,7 +117,7 @@ class PlainTenantsTest {
     return tx.selectOne()
         .from(SALE)
         .where("id = ? and not blocked", work.key())
-        .forShare()
+        .forNoKeyUpdate()
         .fetch()
         .isNotEmpty();
   }
