@@ -3,6 +3,7 @@ package dev.handofffence.shop;
 import static dev.handofffence.shop.ShopDatabase.CUSTOMER_1;
 
 import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkQueue;
 import dev.handofffence.shop.db.durable.Routines;
 import dev.handofffence.test.FakeProvider;
 import dev.handofffence.test.FenceTest;
@@ -14,15 +15,32 @@ import org.jooq.DSLContext;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Verifies the shop's executors under fault injection. */
+/** Verifies the shop's jobs under fault injection. */
 @FenceTest
 class FailureModesTest {
 
   @Test
   void everyFailureMode_chargesAtMostOnce(TestWorker worker, DSLContext db) {
-    db.execute("insert into customer values (?, true)", CUSTOMER_1);
+    verifyCharge(worker, db, bank -> new ChargeCard((key, charge) -> bank.call(key)).definition());
+  }
+
+  @Test
+  @Tag("slow")
+  void savedCard_isChargedAtMostOnce(TestWorker worker, DSLContext db, WorkQueue queue) {
+    var payments = new OrderPayments(db, queue);
+    verifyCharge(
+        worker,
+        db,
+        bank -> payments.chargeTheSavedCard((key, card, cents) -> bank.callWith(key, card)));
+  }
+
+  private static void verifyCharge(
+      TestWorker worker,
+      DSLContext db,
+      Function<FakeProvider<String>, WorkDefinition<Charge, String>> job) {
+    db.execute("insert into customer values (?, true, 'visa') on conflict do nothing", CUSTOMER_1);
     FakeProvider<String> bank = FakeProvider.returning(() -> "ch_1");
-    worker.register(new ChargeCard((key, charge) -> bank.call(key)).definition());
+    worker.register(job.apply(bank));
 
     worker.verifyFailureModes(
         () -> {

@@ -3,6 +3,7 @@ package dev.handofffence.shop;
 import static dev.handofffence.shop.db.Tables.CUSTOMER;
 import static dev.handofffence.shop.db.Tables.ORDERS;
 
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.testing.PostgresServer;
 import dev.handofffence.testing.ReusableDatabase;
@@ -11,6 +12,8 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.LockSupport;
 import javax.sql.DataSource;
 import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
@@ -71,6 +74,7 @@ final class ShopDatabase implements AutoCloseable {
         .values(CUSTOMER_1, true)
         .values(CUSTOMER_2, false)
         .execute();
+    shop.execute("CREATE TABLE payment_review (job uuid, effect text, reference text)");
     // Records one row per committed completion callback.
     shop.execute("CREATE TABLE completions (order_id uuid, payment text)");
     shop.execute(
@@ -83,9 +87,24 @@ final class ShopDatabase implements AutoCloseable {
 
   /** Runs due jobs and completion callbacks. */
   void runOnce(PaymentProvider provider) {
-    Worker.builder(queue)
-        .register(new ChargeCard(provider).definition())
-        .runOnce(100, Duration.ofMinutes(5));
+    runOnce(new ChargeCard(provider).definition());
+  }
+
+  void runOnce(WorkDefinition<?, ?> definition) {
+    Worker.builder(queue).register(definition).runOnce(100, Duration.ofMinutes(5));
+  }
+
+  /**
+   * Starts an action, and returns once it has ended or that many sessions are waiting for a lock.
+   */
+  CompletableFuture<Void> startUntilBlocked(int sessions, Runnable action) {
+    var result = CompletableFuture.runAsync(action, task -> new Thread(task).start());
+    String waiting =
+        "SELECT 1 FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'";
+    while (!result.isDone() && db.fetch(waiting).size() < sessions) {
+      LockSupport.parkNanos(5_000_000); // poll interval
+    }
+    return result;
   }
 
   /**

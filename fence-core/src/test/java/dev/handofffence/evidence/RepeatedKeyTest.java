@@ -53,7 +53,7 @@ class RepeatedKeyTest {
         .allSatisfy(
             line ->
                 assertThat(line)
-                    .contains("WARN", payment.id.toString(), "new key")
+                    .contains("WARN", payment.id.toString(), "cancel that job", "new key")
                     .doesNotContain("order"));
   }
 

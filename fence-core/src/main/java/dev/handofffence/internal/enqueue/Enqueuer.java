@@ -107,7 +107,7 @@ public final class Enqueuer {
         Level.WARN,
         contract,
         ("Nothing was enqueued: job %s (%s) has the same key, and has ended without an effect."
-                + " To start over, use a new key. To postpone a job, reschedule it instead of canceling it.")
+                + " To start over, cancel that job and use a new key. See docs/guides/time.md#replacing-a-job.")
             .formatted(existing.workId(), contract));
   }
 

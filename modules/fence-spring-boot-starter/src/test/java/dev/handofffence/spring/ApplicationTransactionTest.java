@@ -75,6 +75,7 @@ class ApplicationTransactionTest {
   void everyFailureMode_paysAtMostOnce() {
     start(SmallContext.OneDatabase.class);
 
+    worker.allowUnlockedReads("reservation");
     worker.verifyFailureModes(() -> contract.request(UUID.randomUUID().toString(), ANNA), bank);
   }
 

@@ -203,8 +203,8 @@ public interface TestWorker {
    * authorization took earlier protects it. Exemptions accumulate, and last as long as this worker.
    *
    * <p>Do not exempt the table of a JPA entity that you lock, because Hibernate can keep its old
-   * values or omit the lock. Let a query decide that has a lock mode, checks one table and selects
-   * only the ID. It needs no exemption.
+   * values or omit the lock. Let a query decide that has {@code PESSIMISTIC_WRITE}, checks one
+   * table and selects only the ID. It needs no exemption.
    *
    * <p>The check does not see reads on another connection, a locking read that finds no row, or
    * that {@code FOR KEY SHARE} is too weak.

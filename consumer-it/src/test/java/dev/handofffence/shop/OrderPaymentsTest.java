@@ -1,4 +1,4 @@
-package dev.handofffence.completion;
+package dev.handofffence.shop;
 
 import static dev.handofffence.WorkExit.succeeded;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -6,29 +6,22 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
-import dev.handofffence.ProviderSafety;
 import dev.handofffence.Work;
-import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
-import dev.handofffence.fixture.CompetingTransaction;
-import dev.handofffence.fixture.Store;
-import dev.handofffence.fixture.Waits;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.store.WorkStore;
 import dev.handofffence.store.WorkStore.Finding;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.FutureTask;
 import org.jooq.DSLContext;
-import org.jooq.SQLDialect;
-import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -42,32 +35,9 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Runs the authorization and the callback of docs/guides/executors.md, the cancellation of
  * docs/guides/time.md and the repair of docs/operations/runbook.md.
  */
-class DeletedOrderTest {
-
-  private static final String TABLES =
-      """
-      CREATE TABLE public.customer (id integer PRIMARY KEY, may_charge boolean, card text);
-      CREATE TABLE public.orders (id uuid PRIMARY KEY, is_canceled boolean DEFAULT false,
-                                  is_deleted boolean DEFAULT false, payment text);
-      CREATE TABLE public.charge_card (provider_key uuid PRIMARY KEY, card text);
-      CREATE TABLE public.payment_review (job uuid, effect text, reference text);
-      GRANT ALL ON public.customer, public.orders, public.charge_card, public.payment_review TO PUBLIC
-      """;
+class OrderPaymentsTest {
 
   private static final AuditInfo AUDIT = AuditInfo.reason("request 4711").actor("anna");
-
-  record Charge(UUID orderId, int customerId, long cents) {}
-
-  private static final class ChargeCard {
-    static final WorkContract<Charge, String> CONTRACT =
-        WorkContract.of(
-            "charge-card", Charge.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
-  }
-
-  private static final class SendReceipt {
-    static final WorkContract<UUID, String> CONTRACT =
-        WorkContract.of("send-receipt", UUID.class, String.class, ProviderSafety.IDEMPOTENT);
-  }
 
   private static final class Provider {
     final List<String> charges = new CopyOnWriteArrayList<>();
@@ -91,56 +61,14 @@ class DeletedOrderTest {
     }
   }
 
-  @AutoClose private final Store store = new Store(TABLES);
+  @AutoClose private final ShopDatabase shop = new ShopDatabase();
 
-  private final DSLContext db = DSL.using(store.runtime(), SQLDialect.POSTGRES);
-  private final WorkQueue queue = store.queue();
+  private final DSLContext db = shop.db;
+  private final WorkQueue queue = shop.queue;
+  private final OrderPayments payments = new OrderPayments(db, queue);
   private final Provider provider = new Provider();
-  private final UUID order = UUID.randomUUID();
+  private final UUID order = shop.orders.create(1, 900);
   private final Set<UUID> jobsWithoutOrder = ConcurrentHashMap.newKeySet();
-
-  boolean mayCharge(DSLContext tx, Charge charge) {
-    return tx.fetch(
-                "SELECT 1 FROM orders WHERE id = ? AND NOT is_canceled FOR SHARE", charge.orderId())
-            .isNotEmpty()
-        && tx.fetch(
-                "SELECT 1 FROM customer WHERE id = ? AND may_charge FOR SHARE", charge.customerId())
-            .isNotEmpty();
-  }
-
-  Optional<String> savedCard(DSLContext tx, Work<Charge, String> work) {
-    if (!mayCharge(tx, work.payload())) {
-      return Optional.empty();
-    }
-    return tx.resultQuery(
-            """
-      INSERT INTO charge_card (provider_key, card) SELECT ?, card FROM customer WHERE id = ? FOR NO KEY UPDATE
-      ON CONFLICT (provider_key) DO UPDATE SET card = excluded.card WHERE charge_card.card = excluded.card RETURNING card""",
-            work.providerKey(),
-            work.payload().customerId())
-        .fetchOptionalInto(String.class);
-  }
-
-  WorkDefinition<Charge, String> chargeTheSavedCard() {
-    return WorkDefinition.of(ChargeCard.CONTRACT)
-        .authorizeWith(this::savedCard)
-        .send(
-            (work, card) ->
-                succeeded(provider.charge(work.providerKey(), card, work.payload().cents())));
-  }
-
-  void onCompletion(DSLContext tx, Work<Charge, String> work) {
-    tx.fetchSingle(
-        "UPDATE orders SET payment = ? WHERE id = ? RETURNING id",
-        work.effect().name(),
-        work.payload().orderId());
-    if (work.effect() == Effect.YES) {
-      queue
-          .scope(work.scope())
-          .in(tx.configuration())
-          .enqueue(SendReceipt.CONTRACT.request(work.key(), work.payload().orderId()));
-    }
-  }
 
   void onCompletionOrReview(DSLContext tx, Work<Charge, String> work) {
     if (jobsWithoutOrder.contains(work.workId())) {
@@ -150,24 +78,26 @@ class DeletedOrderTest {
           work.effect().name(),
           work.reference().orElse(null));
     } else {
-      onCompletion(tx, work);
+      payments.onCompletion(tx, work);
     }
   }
 
-  void cancel() {
-    db.transaction(
-        tx -> {
-          queue.in(tx).cancel(ChargeCard.CONTRACT, order.toString());
-          tx.dsl().execute("UPDATE orders SET is_canceled = true WHERE id = ?", order);
-        });
+  @BeforeEach
+  void saveCard() {
+    db.execute("UPDATE customer SET card = 'visa'");
   }
 
-  @BeforeEach
-  void placeOrder() {
-    db.execute("INSERT INTO customer VALUES (1, true, 'visa')");
-    db.execute("INSERT INTO orders (id) VALUES (?)", order);
-    queue.enqueueAndCommit(
-        ChargeCard.CONTRACT.request(order.toString(), new Charge(order, 1, 900)));
+  @Test
+  void authorization_excludesOtherJobsButNotAForeignKey() {
+    db.transaction(
+        tx -> {
+          assertThat(payments.mayCharge(tx.dsl(), job().payload())).isTrue();
+
+          assertThat(db.fetch("SELECT 1 FROM orders FOR SHARE SKIP LOCKED")).isEmpty();
+          assertThat(db.fetch("SELECT 1 FROM customer WHERE id = 1 FOR SHARE SKIP LOCKED"))
+              .isEmpty();
+          assertThat(shop.startUntilBlocked(1, () -> shop.orders.create(1, 100))).isCompleted();
+        });
   }
 
   @ParameterizedTest
@@ -177,20 +107,13 @@ class DeletedOrderTest {
         "UPDATE orders SET is_canceled = true",
         "UPDATE customer SET may_charge = false"
       })
-  void changeThatCommitsWhileTheAuthorizationWaits_deniesTheCharge(String change) throws Exception {
-    try (var other = CompetingTransaction.open(store.database)) {
-      other.execute(change);
-      var commit =
-          new FutureTask<>(
-              () -> {
-                Waits.untilWaiting(store.database, 1);
-                other.commit();
-                return true;
-              });
-      new Thread(commit).start();
-      run(charge(() -> {}));
-      commit.get();
-    }
+  void changeThatCommitsWhileTheAuthorizationWaits_deniesTheCharge(String change) {
+    db.transactionResult(
+            other -> {
+              other.dsl().execute(change);
+              return shop.startUntilBlocked(1, () -> run(charge(() -> {})));
+            })
+        .join();
 
     assertThat(provider.charges).isEmpty();
     assertThat(job().code()).contains("denied");
@@ -201,23 +124,24 @@ class DeletedOrderTest {
   @CsvSource({
     "SELECT 1, visa 900",
     "UPDATE customer SET card = 'amex', amex 900",
+    "UPDATE customer SET card = NULL, ''",
     "UPDATE orders SET is_canceled = true, ''",
     "DELETE FROM orders, ''"
   })
   void handoffWithAValue_checksTheOrderToo(String change, String charged) {
     db.execute(change);
 
-    run(chargeTheSavedCard());
+    run(payments.chargeTheSavedCard(provider::charge));
 
     assertThat(String.join(",", provider.charges)).isEqualTo(charged);
   }
 
   @Test
   void retryAfterAChangeOfTheCard_isDenied_andANewJobUsesTheCurrentOne() {
-    var definition = chargeTheSavedCard();
+    var definition = payments.chargeTheSavedCard(provider::charge);
     db.execute(
         "INSERT INTO charge_card VALUES (?, 'visa')",
-        queue.find(ChargeCard.CONTRACT, order.toString()).orElseThrow().providerKey());
+        queue.find(ChargeCard.CONTRACT, "order-" + order).orElseThrow().providerKey());
     db.execute("UPDATE customer SET card = 'amex'");
     run(definition);
 
@@ -231,9 +155,9 @@ class DeletedOrderTest {
   void retryWithTheSameCard_isSent() {
     db.execute(
         "INSERT INTO charge_card VALUES (?, 'visa')",
-        queue.find(ChargeCard.CONTRACT, order.toString()).orElseThrow().providerKey());
+        queue.find(ChargeCard.CONTRACT, "order-" + order).orElseThrow().providerKey());
 
-    run(chargeTheSavedCard());
+    run(payments.chargeTheSavedCard(provider::charge));
 
     assertThat(provider.charges).containsExactly("visa 900");
   }
@@ -250,11 +174,10 @@ class DeletedOrderTest {
             .authorize(
                 (tx, work) -> {
                   if (hasLockedItsRows) {
-                    mayCharge(tx, work.payload());
+                    payments.mayCharge(tx, work.payload());
                   }
-                  cancellations.add(CompletableFuture.runAsync(this::cancel));
-                  Waits.untilWaiting(store.database, 1);
-                  boolean mayCharge = mayCharge(tx, work.payload());
+                  cancellations.add(shop.startUntilBlocked(1, () -> payments.cancel(order)));
+                  boolean mayCharge = payments.mayCharge(tx, work.payload());
                   decisions.add(mayCharge);
                   return mayCharge;
                 })
@@ -266,11 +189,10 @@ class DeletedOrderTest {
   }
 
   @Test
-  void orderThatIsOnlyMarkedAsDeleted_getsItsOutcome() {
-    cancel();
-    db.execute("UPDATE orders SET is_deleted = true");
+  void canceledOrderThatKeepsItsRow_getsItsOutcome() {
+    payments.cancel(order);
 
-    run(charge(() -> {}).onCompletion(this::onCompletion));
+    run(charge(() -> {}));
 
     assertThat(provider.charges).isEmpty();
     assertThat(db.fetchValue("SELECT payment FROM orders")).isEqualTo("NO");
@@ -283,8 +205,10 @@ class DeletedOrderTest {
   void restoredRow_letsTheCallbackFinishAndTheJobBeErased(Removal removal) {
     removeOrder(removal);
 
-    db.execute("INSERT INTO orders (id, is_canceled, is_deleted) VALUES (?, true, true)", order);
-    retryCalls(charge(() -> {}).onCompletion(this::onCompletion));
+    db.execute(
+        "INSERT INTO orders (id, customer_id, amount_cents, is_canceled) VALUES (?, 1, 900, true)",
+        order);
+    retryCalls(charge(() -> {}));
 
     assertThat(db.fetchValue("SELECT payment FROM orders")).isEqualTo(removal.effect.name());
     assertThat(erase()).isTrue();
@@ -295,11 +219,14 @@ class DeletedOrderTest {
   void callbackThatRecordsTheCase_letsTheJobBeErased(Removal removal) {
     removeOrder(removal);
 
-    store
-        .operator()
+    WorkOperator.of(shop.dataSource)
         .failingCalls(WorkFilter.all(), 10)
         .forEach(call -> jobsWithoutOrder.add(call.work().workId()));
-    retryCalls(charge(() -> {}).onCompletion(this::onCompletionOrReview));
+    retryCalls(
+        WorkDefinition.of(ChargeCard.CONTRACT)
+            .authorize((tx, work) -> false)
+            .send(work -> succeeded("never sent"))
+            .onCompletion(this::onCompletionOrReview));
 
     assertThat(db.fetchSingle("SELECT * FROM payment_review").intoList())
         .containsExactly(job().workId(), removal.effect.name(), job().reference().orElse(null));
@@ -309,9 +236,7 @@ class DeletedOrderTest {
   /** Removes the order's row, and checks that the doctor and the erasure lead to the repair. */
   private void removeOrder(Removal removal) {
     Runnable remove = () -> db.execute("DELETE FROM orders");
-    var charge =
-        charge(removal == Removal.DURING_THE_CHARGE ? remove : () -> {})
-            .onCompletion(this::onCompletion);
+    var charge = charge(removal == Removal.DURING_THE_CHARGE ? remove : () -> {});
     if (removal == Removal.BEFORE_THE_CHARGE) {
       remove.run();
     } else if (removal == Removal.BEFORE_A_REVERSAL) {
@@ -329,38 +254,36 @@ class DeletedOrderTest {
   }
 
   private void retryCalls(WorkDefinition<Charge, String> definition) {
-    store.operator().retryCalls(WorkFilter.byId(job().workId()), AUDIT);
+    WorkOperator.of(shop.dataSource).retryCalls(WorkFilter.byId(job().workId()), AUDIT);
     run(definition);
     assertThat(findingsAboutCallbacks()).isEmpty();
   }
 
   private List<String> findingsAboutCallbacks() {
-    return store.workStore().diagnose(Duration.ofHours(1)).stream()
+    return WorkStore.of(shop.dataSource).diagnose(Duration.ofHours(1)).stream()
         .filter(finding -> finding.message().startsWith("Completion callbacks of charge-card"))
         .map(Finding::fix)
         .toList();
   }
 
   private WorkDefinition<Charge, String> charge(Runnable duringTheCall) {
-    return WorkDefinition.of(ChargeCard.CONTRACT)
-        .authorize((tx, work) -> mayCharge(tx, work.payload()))
-        .send(
-            work -> {
-              duringTheCall.run();
-              String id = provider.charge(work.providerKey(), "visa", work.payload().cents());
-              return succeeded(id, id);
-            });
+    return payments.chargeCard(
+        (key, charge) -> {
+          duringTheCall.run();
+          return provider.charge(key, "visa", charge.cents());
+        });
   }
 
   private void run(WorkDefinition<Charge, String> definition) {
-    store.builder().register(definition).runOnce(1, Duration.ofMinutes(5));
+    shop.runOnce(definition);
   }
 
   private Work<Charge, String> job() {
-    return queue.find(ChargeCard.CONTRACT, order.toString()).orElseThrow();
+    return queue.find(ChargeCard.CONTRACT, "order-" + order).orElseThrow();
   }
 
   private boolean erase() {
-    return store.workStore().eraseWork("default", "charge-card", order.toString(), AUDIT);
+    return WorkStore.of(shop.dataSource)
+        .eraseWork("default", "charge-card", "order-" + order, AUDIT);
   }
 }

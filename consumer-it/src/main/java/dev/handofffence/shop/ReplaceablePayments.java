@@ -1,0 +1,72 @@
+package dev.handofffence.shop;
+
+import static dev.handofffence.shop.db.Tables.PAYMENT;
+import static org.jooq.impl.DSL.count;
+
+import dev.handofffence.Effect;
+import dev.handofffence.Work;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.shop.db.tables.records.PaymentRecord;
+import java.util.List;
+import java.util.UUID;
+import org.jooq.DSLContext;
+
+/**
+ * Records each job of an order in a row of its own, so that a job can be replaced. See
+ * docs/guides/time.md.
+ */
+record ReplaceablePayments(DSLContext db, WorkQueue queue) {
+
+  void onCompletion(DSLContext tx, Work<Charge, String> work) {
+    tx.insertInto(PAYMENT).set(payment(work)).onDuplicateKeyUpdate().setAllToExcluded().execute();
+  }
+
+  PaymentRecord payment(Work<Charge, String> work) {
+    Charge charge = work.payload();
+    return new PaymentRecord(
+        charge.orderId(),
+        charge.customerId(),
+        work.key(),
+        work.effect().name(),
+        work.reference().orElse(null));
+  }
+
+  void onCompletionBatch(DSLContext tx, List<Work<Charge, String>> jobs) {
+    List<PaymentRecord> payments = jobs.stream().map(this::payment).toList();
+    tx.insertInto(PAYMENT).set(payments).onDuplicateKeyUpdate().setAllToExcluded().execute();
+  }
+
+  /** Replaces a job that has finished without an effect, and returns the new key. */
+  String replace(String oldKey, Charge charge) {
+    String newKey = oldKey + "-again"; // so that replacing a job twice creates one job
+    db.transaction(
+        tx -> {
+          Work<Charge, String> old = queue.in(tx).cancel(ChargeCard.CONTRACT, oldKey).orElseThrow();
+          if (!old.state().isTerminal() || old.effect() != Effect.NO) {
+            throw new IllegalStateException("The job has not finished with NO"); // rolls back
+          }
+          if (queue.in(tx).enqueue(ChargeCard.CONTRACT.request(newKey, charge)).isDuplicate()) {
+            return;
+          }
+          List<String> recorded =
+              tx.dsl().fetchValues(PAYMENT.EFFECT, PAYMENT.ORDER_ID.eq(charge.orderId()));
+          if (recorded.isEmpty() || !recorded.stream().allMatch("NO"::equals)) {
+            throw new IllegalStateException("The order is not recorded as unpaid");
+          }
+          tx.dsl()
+              .executeInsert(
+                  new PaymentRecord(
+                      charge.orderId(), charge.customerId(), newKey, "UNKNOWN", null));
+        });
+    return newKey;
+  }
+
+  List<UUID> ordersPaidTwice() {
+    return db.select(PAYMENT.ORDER_ID)
+        .from(PAYMENT)
+        .where(PAYMENT.EFFECT.eq("YES"))
+        .groupBy(PAYMENT.ORDER_ID)
+        .having(count().gt(1))
+        .fetch(PAYMENT.ORDER_ID);
+  }
+}
