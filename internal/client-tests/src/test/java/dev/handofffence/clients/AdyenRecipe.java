@@ -11,6 +11,7 @@ import com.adyen.model.checkout.PaymentRequest;
 import com.adyen.service.checkout.PaymentsApi;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkExit;
 import java.time.Duration;
 import java.util.function.Function;
 
@@ -27,8 +28,14 @@ final class AdyenRecipe {
         .alwaysAuthorized()
         .send(
             work -> {
+              PaymentRequest request;
+              try {
+                request = toRequest.apply(work.payload());
+              } catch (RuntimeException e) {
+                return WorkExit.<String>retryBeforeEffect("no_request").explanation(e.toString());
+              }
               var options = new RequestOptions().idempotencyKey(work.providerKey().toString());
-              var payment = adyen.payments(toRequest.apply(work.payload()), options);
+              var payment = adyen.payments(request, options);
               String id = payment.getPspReference();
               return switch (payment.getResultCode()) {
                 case AUTHORISED -> succeeded(id, id);

@@ -5,6 +5,7 @@ import static dev.handofffence.WorkExit.succeeded;
 import static dev.handofffence.clients.StubbedProviders.CONTRACT;
 
 import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkExit;
 import java.time.Duration;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
@@ -25,10 +26,18 @@ final class AwsRecipe {
     return WorkDefinition.of(CONTRACT)
         .alwaysAuthorized()
         .send(
-            work ->
-                succeeded(
-                    sns.publish(sms -> sms.phoneNumber(work.payload()).message("Shipped"))
-                        .messageId()))
+            work -> {
+              try {
+                sns.serviceClientConfiguration().credentialsProvider().resolveIdentity().join();
+              } catch (RuntimeException e) {
+                return WorkExit.<String>retryBeforeEffect("no_credentials")
+                    .explanation(e.toString());
+              }
+              return succeeded(
+                  sns.publish(sms -> sms.phoneNumber(work.payload()).message("Shipped"))
+                      .messageId());
+            })
+        .reference(id -> id)
         .ifThrown(
             AwsServiceException.class,
             e -> ofHttpError(e.isThrottlingException() ? 429 : e.statusCode(), null));

@@ -10,6 +10,7 @@ import com.braintreegateway.BraintreeGateway;
 import com.braintreegateway.Transaction;
 import com.braintreegateway.TransactionRequest;
 import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkExit;
 import java.util.function.Function;
 
 /** A recipe of docs/guides/clients.md. */
@@ -24,10 +25,14 @@ final class BraintreeRecipe {
         .alwaysAuthorized()
         .send(
             work -> {
+              TransactionRequest request;
+              try {
+                request = toRequest.apply(work.payload());
+              } catch (RuntimeException e) {
+                return WorkExit.<String>retryBeforeEffect("no_request").explanation(e.toString());
+              }
               var result =
-                  braintree
-                      .transaction()
-                      .sale(toRequest.apply(work.payload()).orderId(work.providerKey().toString()));
+                  braintree.transaction().sale(request.orderId(work.providerKey().toString()));
               if (result.isSuccess()) {
                 return succeeded(result.getTarget().getId(), result.getTarget().getId());
               }

@@ -5,6 +5,7 @@ import static dev.handofffence.WorkExit.ofHttpError;
 import static dev.handofffence.WorkExit.pending;
 import static dev.handofffence.WorkExit.reconcile;
 import static dev.handofffence.WorkExit.rejected;
+import static dev.handofffence.WorkExit.retryBeforeEffect;
 import static dev.handofffence.WorkExit.succeeded;
 
 import com.paypal.sdk.PaypalServerSdkClient;
@@ -14,6 +15,7 @@ import dev.handofffence.SendCheck;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.okhttp.SendChecks;
+import io.apimatic.core.exceptions.AuthValidationException;
 import java.time.Duration;
 import okhttp3.OkHttpClient;
 
@@ -56,7 +58,8 @@ final class PayPalRecipe {
                 default -> reconcile("unexpected_status");
               };
             })
-        .ifThrown(ApiException.class, e -> ofHttpError(e.getResponseCode(), null));
+        .ifThrown(ApiException.class, e -> ofHttpError(e.getResponseCode(), null))
+        .ifThrown(AuthValidationException.class, e -> retryBeforeEffect("no_token"));
   }
 
   private PayPalRecipe() {}

@@ -1,12 +1,20 @@
 package dev.handofffence.clients;
 
+import static com.github.tomakehurst.wiremock.client.WireMock.aResponse;
+import static com.github.tomakehurst.wiremock.client.WireMock.any;
 import static com.github.tomakehurst.wiremock.client.WireMock.anyUrl;
+import static com.github.tomakehurst.wiremock.client.WireMock.get;
+import static com.github.tomakehurst.wiremock.client.WireMock.ok;
 import static com.github.tomakehurst.wiremock.client.WireMock.okXml;
 import static com.github.tomakehurst.wiremock.client.WireMock.post;
+import static com.github.tomakehurst.wiremock.client.WireMock.postRequestedFor;
+import static com.github.tomakehurst.wiremock.client.WireMock.put;
+import static com.github.tomakehurst.wiremock.client.WireMock.urlPathMatching;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.adyen.model.checkout.PaymentRequest;
 import com.github.tomakehurst.wiremock.client.ResponseDefinitionBuilder;
+import com.github.tomakehurst.wiremock.http.Fault;
 import dev.handofffence.Effect;
 import dev.handofffence.Work;
 import dev.handofffence.WorkDefinition;
@@ -14,8 +22,13 @@ import dev.handofffence.WorkState;
 import dev.handofffence.test.FenceTest;
 import dev.handofffence.test.ProviderProxy;
 import java.time.Duration;
+import java.util.List;
+import java.util.function.Function;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import software.amazon.awssdk.auth.credentials.InstanceProfileCredentialsProvider;
 import software.amazon.awssdk.services.sesv2.SesV2Client;
 import software.amazon.awssdk.services.sns.SnsClient;
 
@@ -145,6 +158,80 @@ final class RecipesTest extends StubbedProviders {
     assertChecked(job);
   }
 
+  static List<ResponseDefinitionBuilder> outages() {
+    return List.of(
+        error(400),
+        error(503),
+        aResponse().withFault(Fault.CONNECTION_RESET_BY_PEER),
+        error(503).withFixedDelay((int) TIMEOUT.multipliedBy(2).toMillis()));
+  }
+
+  @ParameterizedTest
+  @MethodSource("outages")
+  void paypal_retriesWithoutAToken_butDoubtsALostResponse(ResponseDefinitionBuilder outage) {
+    proxy.exempt(request -> request.path().equals("/v1/oauth2/token"));
+    var job =
+        PayPalRecipe.capture(PayPalRecipe.client(paypalBuilder(), redirectedOkHttp(), TIMEOUT));
+
+    assertOnlyALostResponseIsAmbiguous(job, "/v1/oauth2/token", outage, ".*/capture");
+  }
+
+  @ParameterizedTest
+  @MethodSource("outages")
+  void sns_retriesWithoutCredentials_butDoubtsALostResponse(ResponseDefinitionBuilder outage) {
+    String roles = "/latest/meta-data/iam/security-credentials/";
+    wireMock.stubFor(put("/latest/api/token").willReturn(ok("t")));
+    wireMock.stubFor(get(roles).willReturn(ok("shop")));
+    wireMock.stubFor(
+        get(roles + "shop")
+            .willReturn(
+                json(
+                    "{'AccessKeyId':'id','SecretAccessKey':'s','Token':'t','Expiration':'2999-01-01T00:00:00Z'}")));
+    var role = InstanceProfileCredentialsProvider.builder().endpoint(wireMock.baseUrl()).build();
+    try (SnsClient sns =
+        aws(SnsClient.builder())
+            .credentialsProvider(role)
+            .overrideConfiguration(AwsRecipe.sendOnce(TIMEOUT))
+            .build()) {
+      assertOnlyALostResponseIsAmbiguous(AwsRecipe.text(sns), "/latest/.*", outage, "/");
+    }
+  }
+
+  @Test
+  void requestThatCannotBeBuilt_isRetried() {
+    assertRetried(AdyenRecipe.pay(adyenApi(), unknownOrder()), ".*");
+    assertRetried(BraintreeRecipe.sell(braintreeGateway(), unknownOrder()), ".*");
+  }
+
+  private static <T> Function<String, T> unknownOrder() {
+    return order -> {
+      throw new IllegalArgumentException(order);
+    };
+  }
+
+  /** Runs one job while the token endpoint is down, and then one that gets no response. */
+  private void assertOnlyALostResponseIsAmbiguous(
+      WorkDefinition<String, String> job,
+      String tokenPath,
+      ResponseDefinitionBuilder outage,
+      String effectPath) {
+    var down = wireMock.stubFor(any(urlPathMatching(tokenPath)).willReturn(outage));
+    assertRetried(job, effectPath);
+
+    wireMock.removeStub(down);
+    proxy.dropResponse();
+    proxy.dropResponse(); // with an idempotency key, a client may repeat the request
+    assertThat(run(job).effect()).isEqualTo(Effect.UNKNOWN);
+    assertThat(wireMock.findAll(postRequestedFor(urlPathMatching(effectPath)))).isNotEmpty();
+  }
+
+  private void assertRetried(WorkDefinition<String, String> job, String effectPath) {
+    assertThat(run(job))
+        .extracting(Work::state, Work::effect)
+        .containsExactly(WorkState.READY, Effect.NO);
+    wireMock.verify(0, postRequestedFor(urlPathMatching(effectPath)));
+  }
+
   private void assertMapsErrors(WorkDefinition<String, String> job) {
     assertThat(run(job, error(422)).state()).isEqualTo(WorkState.FAILED);
     assertThat(run(job, error(429).withHeader("Retry-After", "30")).code()).contains("http_429");
@@ -160,6 +247,10 @@ final class RecipesTest extends StubbedProviders {
   private Work<String, String> run(
       WorkDefinition<String, String> job, ResponseDefinitionBuilder answer) {
     wireMock.stubFor(post(anyUrl()).willReturn(answer));
+    return run(job);
+  }
+
+  private Work<String, String> run(WorkDefinition<String, String> job) {
     worker.reset();
     return worker.register(job).run(job.contract().request("order-2", "42"));
   }

@@ -37,6 +37,7 @@ final class TwilioRecipe {
                     Message.creator(new PhoneNumber(work.payload()), from, "Shipped")
                         .create(twilio)
                         .getSid()))
+        .reference(sid -> sid)
         .ifThrown(
             ApiException.class,
             e ->

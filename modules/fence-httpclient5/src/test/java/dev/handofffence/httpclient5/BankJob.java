@@ -2,6 +2,7 @@ package dev.handofffence.httpclient5;
 
 import dev.handofffence.Evidence;
 import dev.handofffence.LookupDelay;
+import dev.handofffence.SendCheck;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
@@ -52,6 +53,28 @@ final class BankJob {
         .reference(id -> id)
         .reconcile(
             LookupDelay.atMost(Duration.ofMinutes(5)), (work, cancellation) -> find(bank, work));
+  }
+
+  WorkExit<String> sendWithToken(RestClient bank, Work<Long, String> work) {
+    String token;
+    try {
+      token = SendCheck.exempt(() -> bank.post().uri("/oauth/token").retrieve().body(String.class));
+    } catch (RuntimeException e) {
+      return WorkExit.<String>retryBeforeEffect("no_token").explanation(e.toString());
+    }
+    return bank.post()
+        .uri("/transfers")
+        .header("Authorization", "Bearer " + token)
+        .body(new Order(work.providerKey(), work.payload()))
+        .exchange(
+            (request, response) ->
+                switch (response.getStatusCode().value()) {
+                  case 200, 201 -> WorkExit.succeeded(response.bodyTo(Transfer.class).id());
+                  default ->
+                      WorkExit.ofHttpError(
+                          response.getStatusCode().value(),
+                          response.getHeaders().getFirst("Retry-After"));
+                });
   }
 
   private static Evidence<String> find(RestClient bank, Work<Long, String> work) {

@@ -58,6 +58,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.http.client.HttpComponentsClientHttpRequestFactory;
 import org.springframework.http.client.JdkClientHttpRequestFactory;
 import org.springframework.web.client.RestClient;
@@ -88,6 +89,10 @@ class HttpClientsTest {
           Bank.CRASH);
 
   private static final Duration AN_HOUR = Duration.ofHours(1);
+
+  private static final WorkContract<Long, String> WITH_TOKEN =
+      WorkContract.of("with-token", Long.class, String.class, MANUAL_RESOLUTION)
+          .sendTimeLimit(AN_HOUR);
 
   @AutoClose private final Bank bank = new Bank();
   private TestWorker worker;
@@ -388,6 +393,62 @@ class HttpClientsTest {
     assertThat(bank.transfers).hasValue(1);
   }
 
+  @ParameterizedTest
+  @CsvSource({"503, 201, NO, YES", "drop, 201, NO, YES", "200, drop, UNKNOWN, UNKNOWN"})
+  void tokenRecipe_retriesOnlyBeforeTheTransfer(
+      String first, String second, Effect afterTheAttempt, Effect atTheEnd) {
+    bank.answer(first, second);
+
+    assertThat(runTokenRecipe(AN_HOUR).effect()).isEqualTo(afterTheAttempt);
+    worker.advance(AN_HOUR);
+
+    assertThat(queue.find(WITH_TOKEN, "order-1").orElseThrow().effect()).isEqualTo(atTheEnd);
+    assertThat(bank.transfers).hasValue(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void tokenRecipe_retriesIfTheEndpointIsSilentOrDown(boolean isDown) throws IOException {
+    bank.answer(Bank.SILENCE);
+    if (isDown) {
+      bank.close();
+    }
+
+    assertThat(runTokenRecipe(Duration.ofMillis(100)))
+        .extracting(Work::state, Work::effect)
+        .containsExactly(WorkState.READY, NO);
+    assertThat(bank.transfers).hasValue(0);
+  }
+
+  private Work<Long, String> runTokenRecipe(Duration timeout) {
+    var http = new HttpComponentsClientHttpRequestFactory(SendChecks.build(HttpClients.custom()));
+    http.setReadTimeout(timeout);
+    RestClient client = RestClient.builder().baseUrl(bank.url()).requestFactory(http).build();
+    worker.register(
+        WorkDefinition.of(WITH_TOKEN)
+            .alwaysAuthorized()
+            .send(work -> new BankJob().sendWithToken(client, work)));
+    return worker.run(WITH_TOKEN.request("order-1", 1999L));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void uncaughtFailureBeforeTheCheckedRequest_isAmbiguous(Client client) {
+    Caller http = client.create(AN_HOUR, () -> {});
+    bank.answer(Collections.nCopies(10, Bank.DROP).toArray(String[]::new));
+    List<Callable<Integer>> preparations =
+        List.of(
+            () -> {
+              throw new IllegalStateException("no template");
+            },
+            () -> SendCheck.exempt(() -> http.call("POST", bank.url() + "/token", "42")),
+            () -> http.call("GET", bank.url(), ""));
+
+    for (Callable<Integer> preparation : preparations) {
+      assertThat(run(MANUAL_RESOLUTION, preparation).effect()).isEqualTo(UNKNOWN);
+    }
+  }
+
   @Test
   void jobOfTheGuide_hasAConnectionForEveryAttemptOfAWorker() throws Exception {
     int concurrency = 32;
@@ -415,12 +476,15 @@ class HttpClientsTest {
     int start = page.indexOf("WorkDefinition<Long, String> transfer");
     String documented = page.substring(start, page.indexOf("```", start));
     int lookup = page.indexOf("private static Evidence<String> find");
+    int token = page.indexOf("WorkExit<String> sendWithToken");
 
     assertThat(documented.lines()).hasSizeLessThanOrEqualTo(15);
     assertThat(Path.of("src/test/java/dev/handofffence/httpclient5/BankJob.java"))
         .content()
         .containsIgnoringWhitespaces(
-            documented, page.substring(lookup, page.indexOf("```", lookup)));
+            documented,
+            page.substring(lookup, page.indexOf("```", lookup)),
+            page.substring(token, page.indexOf("```", token)));
   }
 
   @Test
