@@ -1,0 +1,60 @@
+package dev.handofffence.documents;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Checks the README's figures against the tables that the comparison generates. */
+class ReadmeFiguresTest {
+
+  private static final int FAULTS = 35;
+
+  private final String readme = Page.of(Page.REPOSITORY.resolve("README.md")).text();
+  private final String comparison = Page.of(Page.REPOSITORY.resolve("docs/comparison.md")).text();
+
+  @ParameterizedTest
+  @CsvSource({
+    "Handoff Fence, Waits, Handoff Fence",
+    "Handoff Fence, Sends again, 'Handoff Fence, `ruledOut`'",
+    "transaction-outbox, Sends again, Outbox",
+    "db-scheduler, Sends again, db-scheduler",
+    "JobRunr, Sends again, JobRunr",
+    "DBOS, Sends again, DBOS",
+    "Temporal, Sends again, Temporal"
+  })
+  void row_hasTheResultsOfALookupWithoutKeys(String library, String answer, String column) {
+    assertThat(readme).contains("injects " + FAULTS + " faults");
+    List<List<String>> table = tableAfter("## Under faults", readme);
+
+    assertThat(table.get(0)).endsWith("Charged twice", "Wrong outcomes", "Need an operator");
+    assertThat(table)
+        .filteredOn(row -> row.get(0).contains(library) && row.get(1).equals(answer))
+        .map(row -> row.subList(2, row.size()))
+        .containsExactly(
+            List.of(
+                figure("Payments charged twice", column),
+                figure("Wrong outcomes", column),
+                figure("Payments that need an operator", column)));
+  }
+
+  /** A cell of the comparison has the count without keys, a slash, and the count with keys. */
+  private String figure(String title, String column) {
+    List<List<String>> table = tableAfter("### " + title + ", out of " + FAULTS, comparison);
+    List<String> lookup =
+        table.stream().filter(row -> row.contains("With a careful lookup")).findAny().orElseThrow();
+    return lookup.get(table.get(0).indexOf(column)).replaceFirst(" / .*", "");
+  }
+
+  private static List<List<String>> tableAfter(String heading, String page) {
+    assertThat(page.lines()).contains(heading);
+    return page.lines()
+        .dropWhile(line -> !line.equals(heading))
+        .dropWhile(line -> !line.startsWith("|"))
+        .takeWhile(line -> line.startsWith("|"))
+        .map(line -> Stream.of(line.substring(1).split("\\|")).map(String::strip).toList())
+        .toList();
+  }
+}
