@@ -14,6 +14,8 @@ import java.util.Objects;
 import java.util.Optional;
 import org.eclipse.angus.mail.smtp.SMTPTransport;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The SMTP conversation of one attempt. It notes what the server replied, since the exception that
@@ -21,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Delivery extends SMTPTransport {
 
-  private static final System.Logger LOG = System.getLogger(Delivery.class.getName());
+  private static final Logger LOG = LoggerFactory.getLogger(Delivery.class);
 
   private Reply.To stage = Reply.To.LOGIN;
 
@@ -109,7 +111,7 @@ final class Delivery extends SMTPTransport {
     try {
       super.close();
     } catch (MessagingException e) {
-      LOG.log(System.Logger.Level.DEBUG, "QUIT failed, which does not change the outcome", e);
+      LOG.debug("QUIT failed, which does not change the outcome", e);
     }
   }
 }

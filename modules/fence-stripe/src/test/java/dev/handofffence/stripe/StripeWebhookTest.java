@@ -4,6 +4,7 @@ import static dev.handofffence.Effect.UNKNOWN;
 import static dev.handofffence.Effect.YES;
 import static dev.handofffence.WorkState.PENDING;
 import static dev.handofffence.WorkState.SUCCEEDED;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.stripe.net.Webhook;
@@ -13,8 +14,10 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
 import dev.handofffence.test.FakeStripe;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.PrintStream;
 import java.io.SequenceInputStream;
 import java.security.GeneralSecurityException;
 import java.time.Instant;
@@ -25,8 +28,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.logging.LogRecord;
-import java.util.logging.Logger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -231,17 +232,19 @@ class StripeWebhookTest extends StripeFixture {
 
   @Test
   void refusals_areLoggedAtABoundedRate() {
-    Logger log = Logger.getLogger(StripeWebhook.class.getName());
-    List<LogRecord> records = new ArrayList<>();
-    log.setFilter(record -> !records.add(record));
+    PrintStream original = System.err;
+    ByteArrayOutputStream log = new ByteArrayOutputStream();
+    System.setErr(new PrintStream(log, true, UTF_8));
     try {
       for (int i = 0; i < 1000; i++) {
         receive("{}", "forged");
       }
     } finally {
-      log.setFilter(null);
+      System.setErr(original);
     }
-    assertThat(records).hasSizeBetween(1, 100);
+    assertThat(log.toString(UTF_8).lines())
+        .filteredOn(line -> line.matches(".* WARN .* Refused \\d+ webhook.*"))
+        .hasSizeBetween(1, 100);
   }
 
   /** Returns the first payment's success event with one text replaced. */
