@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
@@ -97,6 +98,22 @@ final class GettingStartedPage {
     assertThat(shell.run(commands.get(commands.size() - 2)).requireSuccess())
         .contains("order 1 paid: YES")
         .doesNotContain("cents for order");
+  }
+
+  /** Adds the dependencies, the plugin and the test of docs/guides/testing.md to the tutorial. */
+  void addTest() throws IOException {
+    for (Block block : blocks) {
+      if (block.file().startsWith("src/test/")) {
+        write(block);
+      } else if (block.language().equals("kotlin")) {
+        Files.writeString(
+            folder.resolve("build.gradle.kts"), block.text(), StandardOpenOption.APPEND);
+      } else if (block.language().equals("xml")) {
+        String end = block.text().startsWith("<plugin>") ? "</plugins>" : "</dependencies>";
+        StringBuilder pom = new StringBuilder(Files.readString(folder.resolve("pom.xml")));
+        Files.writeString(folder.resolve("pom.xml"), pom.insert(pom.indexOf(end), block.text()));
+      }
+    }
   }
 
   /** Writes and returns the tutorial's files. */

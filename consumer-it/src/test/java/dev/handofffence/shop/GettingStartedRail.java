@@ -23,9 +23,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs docs/getting-started.md and docs/integrations/spring.md with real Maven, Gradle, psql and
- * curl against an empty PostgreSQL server. Only the ports differ from those in the tutorials. Run
- * with {@code mvn -b singlethreaded -Pgetting-started install}.
+ * Runs docs/getting-started.md, its test in docs/guides/testing.md, and docs/integrations/spring.md
+ * with real Maven, Gradle, psql and curl against an empty PostgreSQL server. Only the ports differ
+ * from those in the tutorials. Run with {@code mvn -b singlethreaded -Pgetting-started install}.
  *
  * <p>The system properties {@code fence.rail.version} and {@code fence.rail.repository} locate the
  * installed library.
@@ -39,6 +39,7 @@ class GettingStartedRail {
   void tutorial_chargesACardWithMaven() throws Exception {
     configureRepository();
     followTutorial(command -> command);
+    testTutorial(command -> command, "target/surefire-reports");
   }
 
   @Test
@@ -51,6 +52,24 @@ class GettingStartedRail {
             command.startsWith("mvn ")
                 ? gradle + (command.endsWith("generate-sources") ? "jooqCodegen" : "run")
                 : command);
+    testTutorial(command -> command.replace("mvn ", gradle), "build/test-results/test");
+  }
+
+  /** Reads the report, because a build that finds no test can still pass. */
+  private void testTutorial(UnaryOperator<String> buildTool, String reports) throws Exception {
+    var page = new GettingStartedPage("guides/testing.md", folder, GettingStartedRail::useVersion);
+    page.addTest();
+    run(buildTool.apply(page.commands().get(0)), Map.of());
+
+    assertThat(folder.resolve(reports).resolve("TEST-shop.PaymentsTest.xml"))
+        .content()
+        .contains("tests=\"3\"", "skipped=\"0\"", "failures=\"0\"", "errors=\"0\"");
+  }
+
+  /** Points a page's Gradle dependencies to the installed library. */
+  private static String useVersion(String page) {
+    return page.replaceAll(
+        "(?<before>:fence-\\w+:)[^\"]+", "${before}" + System.getProperty("fence.rail.version"));
   }
 
   private void followTutorial(UnaryOperator<String> buildTool) throws Exception {
@@ -59,11 +78,7 @@ class GettingStartedRail {
       new GettingStartedPage(
               "getting-started.md",
               folder,
-              text ->
-                  text.replace("localhost:5432", "localhost:" + port)
-                      .replaceAll(
-                          "(?<before>:fence-\\w+:)[^\"]+",
-                          "${before}" + System.getProperty("fence.rail.version")))
+              text -> useVersion(text).replace("localhost:5432", "localhost:" + port))
           .follow(command -> Result.of(shell(buildTool.apply(command), Map.of("PGPORT", port))));
     }
   }

@@ -55,7 +55,7 @@ public sealed interface FakeProvider<R extends @Nullable Object> permits Default
    * Simulates a request, applying the next scheduled failure if there is one. Call this instead of
    * the real client.
    *
-   * @param key the idempotency key that {@code Handoff.thenSend} passes to its lambda
+   * @param key the idempotency key, which is the job's {@code providerKey()}
    * @return the response
    */
   R call(UUID key);
@@ -63,7 +63,7 @@ public sealed interface FakeProvider<R extends @Nullable Object> permits Default
   /**
    * Simulates a request whose parameters must be the same whenever its key is repeated.
    *
-   * @param key the idempotency key that {@code Handoff.thenSend} passes to its lambda
+   * @param key the idempotency key, which is the job's {@code providerKey()}
    * @param parameters an immutable value or an array, compared with {@link Objects#deepEquals}
    * @return the response
    * @throws IllegalArgumentException if the provider remembers the key with other parameters

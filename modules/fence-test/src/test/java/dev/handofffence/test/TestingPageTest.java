@@ -10,7 +10,10 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Checks that the snippets in docs/guides/testing.md come from this module's tests. */
+/**
+ * Checks that the snippets in docs/guides/testing.md come from this module's tests. The page's
+ * complete test belongs to the tutorial, which consumer-it runs.
+ */
 final class TestingPageTest {
 
   static final Path PAGE = Path.of("../../docs/guides/testing.md");
@@ -22,12 +25,12 @@ final class TestingPageTest {
    * the code.
    */
   private static final Pattern BLOCK =
-      Pattern.compile("^```java (\\S+)\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
+      Pattern.compile("^```java (\\w+\\.java)\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
 
   @Test
   void everyExample_isPartOfATest() throws IOException {
     List<MatchResult> examples = BLOCK.matcher(Files.readString(PAGE)).results().toList();
-    assertThat(examples).hasSizeGreaterThan(3);
+    assertThat(examples).isNotEmpty();
     for (MatchResult example : examples) {
       String source = Files.readString(SOURCES.resolve(example.group(1)));
       assertThat(normalizeWhitespace(source)).contains(normalizeWhitespace(example.group(2)));
