@@ -23,7 +23,6 @@ import dev.handofffence.test.FenceTest;
 import dev.handofffence.test.ProviderProxy;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.Function;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -199,14 +198,20 @@ final class RecipesTest extends StubbedProviders {
 
   @Test
   void requestThatCannotBeBuilt_isRetried() {
-    assertRetried(AdyenRecipe.pay(adyenApi(), unknownOrder()), ".*");
-    assertRetried(BraintreeRecipe.sell(braintreeGateway(), unknownOrder()), ".*");
-  }
-
-  private static <T> Function<String, T> unknownOrder() {
-    return order -> {
-      throw new IllegalArgumentException(order);
-    };
+    assertRetried(
+        AdyenRecipe.pay(
+            adyenApi(),
+            order -> {
+              throw new IllegalArgumentException(order);
+            }),
+        ".*");
+    assertRetried(
+        BraintreeRecipe.sell(
+            braintreeGateway(),
+            order -> {
+              throw new IllegalArgumentException(order);
+            }),
+        ".*");
   }
 
   /** Runs one job while the token endpoint is down, and then one that gets no response. */
