@@ -40,8 +40,9 @@ public sealed interface DefinitionParts<P, R> permits DefaultWorkDefinition {
    * WorkDefinition#wrap} to decorate a definition.
    *
    * @return the executor inside its decorators
-   * @throws FenceException DUR100 if a required reconciler is missing, or if an executor implements
-   *     a reconciler or completion callback and the definition declares none
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if a required reconciler is missing, or
+   *     if an executor implements a reconciler or completion callback and the definition declares
+   *     none
    */
   WorkExecutor<P, R> executor();
 

@@ -48,7 +48,7 @@ import org.jooq.Configuration;
  *
  * <p><b>Threads.</b> A fence is valid only while its {@link WorkExecutor#execute} invocation is
  * running. It works on that thread and in the tasks of {@link WorkContext#carryTo}, and refuses
- * with DUR120 elsewhere. Calls must not overlap.
+ * with {@link Problem#NO_LIVE_INVOCATION} elsewhere. Calls must not overlap.
  *
  * @see "protocol sections 6 and 8"
  */
@@ -67,11 +67,14 @@ public interface HandoffFence {
    * @throws X if the callback fails; the fence rolls back the callback's writes and rethrows the
    *     exception unchanged
    * @throws IllegalStateException if another call on this fence is in progress
-   * @throws FenceException DUR101 if the transaction is not an open, writable READ COMMITTED
-   *     transaction, or DUR115 if its JDBC URL matches neither the queue's data source nor an
-   *     endpoint added with {@link WorkQueue.Builder#allowEndpoint}. Also DUR400 to DUR403 if the
-   *     schema is unusable, DUR115 if the store is another one, or DUR108 if the epoch has changed.
-   *     The transaction is left unchanged.
+   * @throws FenceException {@link Problem#TRANSACTION_REQUIRED} if the transaction is not an open,
+   *     writable READ COMMITTED transaction, or {@link Problem#STORE_MISMATCH} if its JDBC URL
+   *     matches neither the queue's data source nor an endpoint added with {@link
+   *     WorkQueue.Builder#allowEndpoint}. Also {@link Problem#SCHEMA_MISSING}, {@link
+   *     Problem#SCHEMA_TOO_OLD}, {@link Problem#SCHEMA_TOO_NEW} or {@link
+   *     Problem#SCHEMA_INCONSISTENT} if the schema is unusable, {@link Problem#STORE_MISMATCH} if
+   *     the store is another one, or {@link Problem#EPOCH_MISMATCH} if the epoch has changed. The
+   *     transaction is left unchanged.
    * @throws java.util.concurrent.CancellationException if the token is canceled before the fence
    *     has finished its checks
    * @throws HandoffViolationException if the callback swallowed an SQL error, or if it changed the
@@ -100,11 +103,14 @@ public interface HandoffFence {
    * @throws X if the callback fails; the fence rolls back the callback's writes and rethrows the
    *     exception unchanged
    * @throws IllegalStateException if another call on this fence is in progress
-   * @throws FenceException DUR101 if the transaction is not an open, writable READ COMMITTED
-   *     transaction, or DUR115 if its JDBC URL matches neither the queue's data source nor an
-   *     endpoint added with {@link WorkQueue.Builder#allowEndpoint}. Also DUR400 to DUR403 if the
-   *     schema is unusable, DUR115 if the store is another one, or DUR108 if the epoch has changed.
-   *     The transaction is left unchanged.
+   * @throws FenceException {@link Problem#TRANSACTION_REQUIRED} if the transaction is not an open,
+   *     writable READ COMMITTED transaction, or {@link Problem#STORE_MISMATCH} if its JDBC URL
+   *     matches neither the queue's data source nor an endpoint added with {@link
+   *     WorkQueue.Builder#allowEndpoint}. Also {@link Problem#SCHEMA_MISSING}, {@link
+   *     Problem#SCHEMA_TOO_OLD}, {@link Problem#SCHEMA_TOO_NEW} or {@link
+   *     Problem#SCHEMA_INCONSISTENT} if the schema is unusable, {@link Problem#STORE_MISMATCH} if
+   *     the store is another one, or {@link Problem#EPOCH_MISMATCH} if the epoch has changed. The
+   *     transaction is left unchanged.
    * @throws java.util.concurrent.CancellationException if the token is canceled before the fence
    *     has finished its checks
    * @throws HandoffViolationException if the callback swallowed an SQL error, or if it changed the
@@ -133,8 +139,9 @@ public interface HandoffFence {
    *     out, or if its lease or the {@linkplain WorkContract#sendTimeLimit() time limit} has
    *     expired by the local clock. After a delay, it is also thrown if the store no longer
    *     confirms the send, as for {@link SendCheck#verify}; do not call the provider
-   * @throws FenceException DUR103 if the store or its synchronous standby is unavailable, DUR115 if
-   *     the database is a different store or a standby, or DUR108 if the epoch has changed
+   * @throws FenceException {@link Problem#STORE_UNAVAILABLE} if the store or its synchronous
+   *     standby is unavailable, {@link Problem#STORE_MISMATCH} if the database is a different store
+   *     or a standby, or {@link Problem#EPOCH_MISMATCH} if the epoch has changed
    */
   void requireCommitted(HandoffResult handoff);
 }

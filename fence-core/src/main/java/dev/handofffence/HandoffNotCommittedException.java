@@ -4,8 +4,8 @@ import java.io.Serial;
 import java.util.Objects;
 
 /**
- * Thrown when the commit of a handoff transaction cannot be confirmed (DUR128). Do not call the
- * provider.
+ * Thrown when the commit of a handoff transaction cannot be confirmed ({@link
+ * Problem#HANDOFF_NOT_COMMITTED}). Do not call the provider.
  */
 public final class HandoffNotCommittedException extends FenceException {
 

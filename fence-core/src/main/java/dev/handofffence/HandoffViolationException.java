@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Thrown when a handoff callback swallows an SQL error or changes a setting that the fence relies
- * on (DUR126). Such settings include the database role and {@code durable.scopes}, which lists the
- * scopes that the transaction can see.
+ * on ({@link Problem#CALLBACK_VIOLATION}). Such settings include the database role and {@code
+ * durable.scopes}, which lists the scopes that the transaction can see.
  *
  * <p>The callback's changes are rolled back and no handoff is prepared. The transaction remains
  * usable.

@@ -24,7 +24,7 @@ public sealed interface Limit permits DefaultLimit {
    *
    * @param maxJobs 1 to 100,000
    * @return the limit
-   * @throws FenceException DUR100 if the value is out of range
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the value is out of range
    */
   static Limit concurrency(int maxJobs) {
     return DefaultLimit.concurrency(maxJobs);
@@ -37,7 +37,7 @@ public sealed interface Limit permits DefaultLimit {
    * @param maxAttempts 1 to 100,000,000
    * @param period 10 ms to 31 days
    * @return the limit
-   * @throws FenceException DUR100 if a value is out of range
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if a value is out of range
    */
   static Limit rate(int maxAttempts, Duration period) {
     return DefaultLimit.rate(maxAttempts, period);
@@ -49,7 +49,8 @@ public sealed interface Limit permits DefaultLimit {
    * @param maxAttempts 1 to 100,000,000
    * @param period 10 ms to 31 days
    * @return a copy with both limits
-   * @throws FenceException DUR100 if a value is out of range or this limit already has a rate
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if a value is out of range or this limit
+   *     already has a rate
    */
   @CheckReturnValue
   Limit andRate(int maxAttempts, Duration period);

@@ -21,7 +21,7 @@ public sealed interface LookupDelay permits DeclaredLookupDelay {
    * @param bound 100 ms to 30 days. Add the provider's longest processing time, the lag of its
    *     search and, unless the client resets its connections, two minutes of TCP retransmissions.
    * @return the delay
-   * @throws FenceException DUR100 if the value is out of range
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the value is out of range
    */
   static LookupDelay atMost(Duration bound) {
     Arguments.between("bound", bound, Duration.ofMillis(100), Duration.ofDays(30));

@@ -3,8 +3,8 @@ package dev.handofffence;
 /**
  * Serializes payloads and results. Implementations must be thread-safe and deterministic, because a
  * job's identity and provider key depend on the bytes. Enqueueing encodes a payload twice, and
- * fails with DUR100 if the results differ. To encrypt data, use {@link Encryption} instead of a
- * codec.
+ * fails with {@link Problem#INVALID_REQUEST} if the results differ. To encrypt data, use {@link
+ * Encryption} instead of a codec.
  *
  * @param <T> the value type
  */
@@ -18,8 +18,9 @@ public interface PayloadCodec<T> {
    *
    * @param value the payload or result
    * @return the bytes to store
-   * @throws Exception if encoding fails. If the value is a payload, enqueueing fails with DUR100.
-   *     If it is a result, the job succeeds without it (DUR133)
+   * @throws Exception if encoding fails. If the value is a payload, enqueueing fails with {@link
+   *     Problem#INVALID_REQUEST}. If it is a result, the job succeeds without it ({@link
+   *     Problem#RESULT_INVALID})
    */
   byte[] encode(T value) throws Exception;
 
@@ -29,7 +30,7 @@ public interface PayloadCodec<T> {
    * @param bytes the output of {@link #encode}, possibly from an earlier application version
    * @return the payload or result
    * @throws Exception if decoding fails; the job is released to other workers, and needs attention
-   *     after ten consecutive failures (DUR109)
+   *     after ten consecutive failures ({@link Problem#CONTRACT_UNAVAILABLE})
    */
   T decode(byte[] bytes) throws Exception;
 }

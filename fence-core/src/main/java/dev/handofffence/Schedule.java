@@ -64,7 +64,7 @@ public sealed interface Schedule permits DefaultSchedule {
    * @param zone a time zone ID, such as {@code Europe/Berlin} or {@code UTC}
    * @param request what each run enqueues; its key is the schedule's {@linkplain #name() name}
    * @return the schedule
-   * @throws FenceException DUR100 if an argument is invalid
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if an argument is invalid
    */
   static Schedule daily(LocalTime time, String zone, WorkRequest<?, ?> request) {
     return DefaultSchedule.daily(time, zone, request);
@@ -79,7 +79,7 @@ public sealed interface Schedule permits DefaultSchedule {
    * @param zone a time zone ID, such as {@code Europe/Berlin} or {@code UTC}
    * @param request what each run enqueues; its key is the schedule's {@linkplain #name() name}
    * @return the schedule
-   * @throws FenceException DUR100 if an argument is invalid
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if an argument is invalid
    */
   static Schedule weekly(DayOfWeek day, LocalTime time, String zone, WorkRequest<?, ?> request) {
     return DefaultSchedule.weekly(day, time, zone, request);
@@ -93,7 +93,7 @@ public sealed interface Schedule permits DefaultSchedule {
    * @param zone a time zone ID, such as {@code Europe/Berlin} or {@code UTC}
    * @param request what each run enqueues; its key is the schedule's {@linkplain #name() name}
    * @return the schedule
-   * @throws FenceException DUR100 if an argument is invalid
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if an argument is invalid
    */
   static Schedule monthly(int day, LocalTime time, String zone, WorkRequest<?, ?> request) {
     return DefaultSchedule.monthly(day, time, zone, request);
@@ -116,8 +116,9 @@ public sealed interface Schedule permits DefaultSchedule {
    * @param zone a time zone ID, such as {@code Europe/Berlin} or {@code UTC}
    * @param request what each run enqueues; its key is the schedule's {@linkplain #name() name}
    * @return the schedule
-   * @throws FenceException DUR100 if an argument is invalid. An expression is also invalid if it
-   *     never fires, or if it restricts both the day of month and the day of week
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if an argument is invalid. An expression
+   *     is also invalid if it never fires, or if it restricts both the day of month and the day of
+   *     week
    */
   static Schedule cron(String expression, String zone, WorkRequest<?, ?> request) {
     return DefaultSchedule.cron(expression, zone, request);
@@ -130,7 +131,7 @@ public sealed interface Schedule permits DefaultSchedule {
    * @param interval whole seconds, from 1 second to 366 days
    * @param request what each run enqueues; its key is the schedule's {@linkplain #name() name}
    * @return the schedule
-   * @throws FenceException DUR100 if an argument is invalid
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if an argument is invalid
    */
   static Schedule every(Duration interval, WorkRequest<?, ?> request) {
     return DefaultSchedule.every(interval, request);
@@ -155,7 +156,8 @@ public sealed interface Schedule permits DefaultSchedule {
    *
    * @param name the name under which the schedule was created
    * @return a copy with this setting
-   * @throws FenceException DUR100 if the name is invalid; also if another former name was given
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the name is invalid; also if another
+   *     former name was given
    */
   @CheckReturnValue
   Schedule renamedFrom(String name);
@@ -177,7 +179,7 @@ public sealed interface Schedule permits DefaultSchedule {
    *
    * @param start an instant in the years 1970 to 2999; truncated to seconds
    * @return a copy with this setting
-   * @throws FenceException DUR100 if the value is out of range
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the value is out of range
    */
   @CheckReturnValue
   Schedule startingAt(Instant start);
@@ -188,8 +190,8 @@ public sealed interface Schedule permits DefaultSchedule {
    *
    * @param policy the policy
    * @return a copy with this setting
-   * @throws FenceException DUR100 for {@link CatchUp#ALL} with {@link Overlap#SKIP}, or if a
-   *     calendar schedule would skip runs
+   * @throws FenceException {@link Problem#INVALID_REQUEST} for {@link CatchUp#ALL} with {@link
+   *     Overlap#SKIP}, or if a calendar schedule would skip runs
    */
   @CheckReturnValue
   Schedule catchUp(CatchUp policy);
@@ -199,7 +201,8 @@ public sealed interface Schedule permits DefaultSchedule {
    *
    * @param policy the policy
    * @return a copy with this setting
-   * @throws FenceException DUR100 for {@link Overlap#SKIP} with {@link CatchUp#ALL}
+   * @throws FenceException {@link Problem#INVALID_REQUEST} for {@link Overlap#SKIP} with {@link
+   *     CatchUp#ALL}
    */
   @CheckReturnValue
   Schedule overlap(Overlap policy);
@@ -209,7 +212,7 @@ public sealed interface Schedule permits DefaultSchedule {
    *
    * @param after an instant in the years 1970 to 2999
    * @return the first planned time after that instant
-   * @throws FenceException DUR100 if the value is out of range
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the value is out of range
    */
   Instant nextAfter(Instant after);
 

@@ -33,7 +33,7 @@ public final class TinkEncryption {
    *     of its enabled keys decrypts
    * @param digestKey a PRF keyset with exactly one key, such as {@code HMAC_SHA256_PRF}
    * @return the keys
-   * @throws FenceException DUR100 if a keyset has the wrong type or size
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if a keyset has the wrong type or size
    */
   @SuppressWarnings("exports") // Tink is optional, so callers require its module themselves.
   public static Encryption of(KeysetHandle dataKeys, KeysetHandle digestKey) {
@@ -70,7 +70,8 @@ public final class TinkEncryption {
    * @param dataKeys the JSON of the AEAD keyset
    * @param digestKey the JSON of the PRF keyset
    * @return the keys
-   * @throws FenceException DUR100 if a keyset is null or malformed, or has the wrong type or size
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if a keyset is null or malformed, or has
+   *     the wrong type or size
    */
   public static Encryption parse(String dataKeys, String digestKey) {
     return of(keyset("dataKeys", dataKeys), keyset("digestKey", digestKey));

@@ -35,8 +35,8 @@ public interface Work<P, R> {
   /**
    * {@return the payload, converted to the contract's current version}
    *
-   * @throws FenceException DUR426 if the job {@linkplain #isPurged was purged}, or DUR109 if the
-   *     contract cannot decode the payload
+   * @throws FenceException {@link Problem#WORK_PURGED} if the job {@linkplain #isPurged was
+   *     purged}, or {@link Problem#CONTRACT_UNAVAILABLE} if the contract cannot decode the payload
    */
   P payload();
 
@@ -61,7 +61,8 @@ public interface Work<P, R> {
   /**
    * {@return the provider's result, or empty if no success with a result has been reported}
    *
-   * @throws FenceException DUR109 if the contract cannot decode the result
+   * @throws FenceException {@link Problem#CONTRACT_UNAVAILABLE} if the contract cannot decode the
+   *     result
    */
   Optional<R> result();
 

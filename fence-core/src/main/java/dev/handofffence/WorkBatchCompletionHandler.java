@@ -38,7 +38,7 @@ public interface WorkBatchCompletionHandler<P, R> {
    * WorkCompletionHandler#onCompletion} lists.
    *
    * @param tx the transaction to write in; do not commit or roll it back. On another thread, or
-   *     after this method has returned, its statements throw DUR101.
+   *     after this method has returned, its statements throw {@link Problem#TRANSACTION_REQUIRED}.
    * @param jobs an unmodifiable list of 1 to 64 different jobs of one scope, in no particular order
    * @throws Exception if the callback fails; its writes for all jobs are rolled back
    */

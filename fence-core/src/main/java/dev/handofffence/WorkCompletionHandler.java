@@ -41,7 +41,7 @@ public interface WorkCompletionHandler<P, R> {
    * effect {@link Effect#YES} commits at most once per job.
    *
    * @param tx the transaction to write in; do not commit or roll it back. On another thread, or
-   *     after this method has returned, its statements throw DUR101.
+   *     after this method has returned, its statements throw {@link Problem#TRANSACTION_REQUIRED}.
    * @param work the finished job
    * @throws Exception if the callback fails; its writes are rolled back and it is retried later
    */

@@ -50,7 +50,7 @@ public interface WorkListener {
   /**
    * Called on the executor's thread after a handoff decision. The event's code is {@code prepared},
    * {@code denied}, {@code canceled}, {@code handoff_lock_timeout}, {@code handoff_failed} or a
-   * diagnostic code, such as DUR105.
+   * diagnostic code, such as {@link Problem#LEASE_EXPIRED DUR105}.
    *
    * @param event the event details
    */

@@ -2,6 +2,7 @@ package dev.handofffence.operator;
 
 import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import java.util.Optional;
 
 /**
@@ -19,7 +20,7 @@ public sealed interface AuditInfo permits DefaultAuditInfo {
    *
    * @param reason 1 to 2,000 characters
    * @return an instance with the default actor and command ID
-   * @throws FenceException DUR100 if the reason is empty or too long
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the reason is empty or too long
    */
   static AuditInfo reason(String reason) {
     return DefaultAuditInfo.reason(reason);
@@ -33,7 +34,7 @@ public sealed interface AuditInfo permits DefaultAuditInfo {
    *
    * @param actor 1 to 200 characters
    * @return a copy with this actor
-   * @throws FenceException DUR100 if the actor is empty or too long
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the actor is empty or too long
    */
   @CheckReturnValue
   AuditInfo actor(String actor);
@@ -48,7 +49,7 @@ public sealed interface AuditInfo permits DefaultAuditInfo {
    *
    * @param commandId 1 to 150 characters from {@code A-Z a-z 0-9 . _ : -}
    * @return a copy with this ID
-   * @throws FenceException DUR100 if the ID is invalid
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the ID is invalid
    */
   @CheckReturnValue
   AuditInfo commandId(String commandId);

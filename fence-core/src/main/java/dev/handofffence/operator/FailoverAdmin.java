@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Problem;
 import dev.handofffence.Provisional;
 import java.util.List;
 import java.util.Map;
@@ -35,13 +36,15 @@ public interface FailoverAdmin {
   Map<Integer, Long> ambiguousJobs();
 
   /**
-   * Records that a failover was reviewed, which clears the data loss warning (DUR410) and the
-   * corresponding monitoring alert. Ambiguous jobs stay ambiguous, and new jobs may need an
-   * operator until {@link FailoverView#replayPeriodEndsAt}. Idempotent.
+   * Records that a failover was reviewed, which clears the data loss warning ({@link
+   * Problem#FAILOVER_DETECTED}) and the corresponding monitoring alert. Ambiguous jobs stay
+   * ambiguous, and new jobs may need an operator until {@link FailoverView#replayPeriodEndsAt}.
+   * Idempotent.
    *
    * @param failoverId see {@link FailoverView#id}
    * @param audit the actor and reason
-   * @throws dev.handofffence.FenceException DUR100 if the failover does not exist
+   * @throws dev.handofffence.FenceException {@link Problem#INVALID_REQUEST} if the failover does
+   *     not exist
    */
   void acknowledge(int failoverId, AuditInfo audit);
 
@@ -52,9 +55,11 @@ public interface FailoverAdmin {
    * provider's records show, or their effects are repeated.</b>
    *
    * <p>A job keeps its start time, and ends without an attempt if it was canceled or its deadline
-   * has passed. A job is refused if it has ever had an unanswered attempt (DUR117), has a reported
-   * success (DUR140), is pending (DUR142), has no unknown effect (DUR134), has a worker that may
-   * still send (DUR137), or is running or not manual (DUR116).
+   * has passed. A job is refused if it has ever had an unanswered attempt ({@link
+   * Problem#EVIDENCE_REQUIRED}), has a reported success ({@link Problem#EFFECT_CONFIRMED}), is
+   * pending ({@link Problem#OUTCOME_PENDING}), has no unknown effect ({@link
+   * Problem#NOT_AMBIGUOUS}), has a worker that may still send ({@link Problem#SENDER_AWAITED}), or
+   * is running or not manual ({@link Problem#TRANSITION_REJECTED}).
    *
    * <p>New jobs keep being suspended until {@link FailoverView#replayPeriodEndsAt}. To release only
    * those that you have checked, pass the jobs of a {@linkplain WorkOperator#dryRun dry run} to
@@ -63,8 +68,8 @@ public interface FailoverAdmin {
    * @param filter the jobs; it must select a contract or name its jobs
    * @param audit the reason, actor and command ID
    * @return the numbers of released and refused jobs
-   * @throws dev.handofffence.FenceException DUR100 if the filter neither selects a contract nor
-   *     names its jobs
+   * @throws dev.handofffence.FenceException {@link Problem#INVALID_REQUEST} if the filter neither
+   *     selects a contract nor names its jobs
    */
   CommandResult release(WorkFilter filter, AuditInfo audit);
 
@@ -83,9 +88,9 @@ public interface FailoverAdmin {
    * @param failoverId see {@link FailoverView#id}
    * @param audit the actor and reason
    * @return the number of jobs that are no longer ambiguous
-   * @throws dev.handofffence.FenceException DUR100 if the failover does not exist; DUR165 if a
-   *     worker has found that a commit is missing; DUR118 if open transactions block the command
-   *     for one minute
+   * @throws dev.handofffence.FenceException {@link Problem#INVALID_REQUEST} if the failover does
+   *     not exist; {@link Problem#COMMITS_LOST} if a worker has found that a commit is missing;
+   *     {@link Problem#COMMAND_IN_PROGRESS} if open transactions block the command for one minute
    */
   CommandResult confirmNoDataLoss(int failoverId, AuditInfo audit);
 }

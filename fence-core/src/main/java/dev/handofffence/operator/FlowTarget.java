@@ -2,6 +2,7 @@ package dev.handofffence.operator;
 
 import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import dev.handofffence.Provisional;
 import java.util.Optional;
 
@@ -20,7 +21,7 @@ public sealed interface FlowTarget permits DefaultFlowTarget {
    *
    * @param name the provider name
    * @return the target
-   * @throws FenceException DUR100 if the name is invalid
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the name is invalid
    */
   static FlowTarget ofProvider(String name) {
     return new DefaultFlowTarget(Optional.of(name), Optional.empty(), Optional.empty());
@@ -31,7 +32,7 @@ public sealed interface FlowTarget permits DefaultFlowTarget {
    *
    * @param name the contract name
    * @return the target
-   * @throws FenceException DUR100 if the name is invalid
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the name is invalid
    */
   static FlowTarget ofContract(String name) {
     return new DefaultFlowTarget(Optional.empty(), Optional.of(name), Optional.empty());
@@ -42,7 +43,7 @@ public sealed interface FlowTarget permits DefaultFlowTarget {
    *
    * @param name the scope name
    * @return the target
-   * @throws FenceException DUR100 if the name is invalid
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the name is invalid
    */
   static FlowTarget ofScope(String name) {
     return new DefaultFlowTarget(Optional.empty(), Optional.empty(), Optional.of(name));
@@ -55,8 +56,8 @@ public sealed interface FlowTarget permits DefaultFlowTarget {
    * @param contract the contract name, or empty for any
    * @param scope the scope, or empty for all scopes
    * @return the target
-   * @throws FenceException DUR100 if a name is invalid, if all three arguments are empty, or if
-   *     both a provider and a contract are given
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if a name is invalid, if all three
+   *     arguments are empty, or if both a provider and a contract are given
    */
   static FlowTarget of(
       Optional<String> provider, Optional<String> contract, Optional<String> scope) {
@@ -68,8 +69,8 @@ public sealed interface FlowTarget permits DefaultFlowTarget {
    *
    * @param name the scope name
    * @return the target
-   * @throws FenceException DUR100 if the name is invalid; also if the target already has another
-   *     scope
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the name is invalid; also if the
+   *     target already has another scope
    */
   @CheckReturnValue
   FlowTarget inScope(String name);

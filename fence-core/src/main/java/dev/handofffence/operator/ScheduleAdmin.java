@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Problem;
 import dev.handofffence.Provisional;
 import java.util.List;
 
@@ -32,7 +33,8 @@ public interface ScheduleAdmin {
    * @param name the schedule's name
    * @param audit the reason and actor to record
    * @return false if the current period has already run, or an earlier request is still waiting
-   * @throws dev.handofffence.FenceException DUR150 if the schedule does not exist
+   * @throws dev.handofffence.FenceException {@link Problem#SCHEDULE_NOT_FOUND} if the schedule does
+   *     not exist
    */
   boolean runNow(String scope, String name, AuditInfo audit);
 
@@ -43,7 +45,8 @@ public interface ScheduleAdmin {
    * @param name the schedule's name
    * @param audit the reason and actor to record
    * @return whether this call changed the schedule
-   * @throws dev.handofffence.FenceException DUR150 if the schedule does not exist
+   * @throws dev.handofffence.FenceException {@link Problem#SCHEDULE_NOT_FOUND} if the schedule does
+   *     not exist
    */
   boolean pause(String scope, String name, AuditInfo audit);
 
@@ -54,7 +57,8 @@ public interface ScheduleAdmin {
    * @param name the schedule's name
    * @param audit the reason and actor to record
    * @return whether this call changed the schedule
-   * @throws dev.handofffence.FenceException DUR150 if the schedule does not exist
+   * @throws dev.handofffence.FenceException {@link Problem#SCHEDULE_NOT_FOUND} if the schedule does
+   *     not exist
    */
   boolean resume(String scope, String name, AuditInfo audit);
 
@@ -65,8 +69,8 @@ public interface ScheduleAdmin {
    * @param name the schedule's name
    * @param audit the reason and actor to record
    * @return whether this call changed the schedule
-   * @throws dev.handofffence.FenceException DUR150 if the schedule does not exist, or DUR171 if a
-   *     live worker declares it
+   * @throws dev.handofffence.FenceException {@link Problem#SCHEDULE_NOT_FOUND} if the schedule does
+   *     not exist, or {@link Problem#SCHEDULE_DECLARED} if a live worker declares it
    */
   boolean delete(String scope, String name, AuditInfo audit);
 }

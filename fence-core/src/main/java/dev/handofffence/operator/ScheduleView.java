@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Problem;
 import dev.handofffence.Provisional;
 import java.time.Instant;
 import java.util.Optional;
@@ -64,7 +65,7 @@ public interface ScheduleView {
 
   /**
    * {@return the last change of the timing, or the last missed runs, that may have added or dropped
-   * a run (DUR172)}
+   * a run ({@link Problem#SCHEDULE_RUNS_CHANGED})}
    */
   Optional<String> warning();
 
@@ -80,7 +81,7 @@ public interface ScheduleView {
      * longer contains the schedule or its executor.
      */
     OVERDUE,
-    /** A worker could not enqueue the job (DUR151). */
+    /** A worker could not enqueue the job ({@link Problem#SCHEDULE_FAILED}). */
     FAILING
   }
 

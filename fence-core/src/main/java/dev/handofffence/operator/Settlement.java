@@ -2,6 +2,7 @@ package dev.handofffence.operator;
 
 import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
@@ -21,7 +22,7 @@ public sealed interface Settlement permits DefaultSettlement {
    * @param from the start of the period, inclusive
    * @param to the end of the period, exclusive
    * @return the settlement
-   * @throws FenceException DUR100 unless the period ends after its start
+   * @throws FenceException {@link Problem#INVALID_REQUEST} unless the period ends after its start
    */
   static Settlement of(String contract, Instant from, Instant to) {
     return new DefaultSettlement(Set.of(contract), from, to, Optional.empty());
@@ -34,8 +35,8 @@ public sealed interface Settlement permits DefaultSettlement {
    * @param from the start of the period, inclusive
    * @param to the end of the period, exclusive
    * @return the settlement
-   * @throws FenceException DUR100 if there is no contract, or unless the period ends after its
-   *     start
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if there is no contract, or unless the
+   *     period ends after its start
    */
   static Settlement of(Set<String> contracts, Instant from, Instant to) {
     return new DefaultSettlement(contracts, from, to, Optional.empty());
@@ -46,7 +47,8 @@ public sealed interface Settlement permits DefaultSettlement {
    *
    * @param name the scope
    * @return a copy with this scope
-   * @throws FenceException DUR100 if the settlement already has another scope
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the settlement already has another
+   *     scope
    */
   @CheckReturnValue
   Settlement inScope(String name);

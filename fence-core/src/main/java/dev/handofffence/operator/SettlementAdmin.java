@@ -1,6 +1,7 @@
 package dev.handofffence.operator;
 
 import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import dev.handofffence.Provisional;
 import java.util.List;
 import java.util.stream.Stream;
@@ -30,9 +31,11 @@ public interface SettlementAdmin {
    * @param lines the whole report, in any order; the caller closes the stream
    * @param audit the reason and actor, recorded for each job that is resolved or has a new conflict
    * @return the findings
-   * @throws FenceException DUR100 if no job was ever enqueued with one of the contracts, DUR113 if
-   *     the scope does not exist, and DUR132 if a line's reference belongs to several jobs; nothing
-   *     has changed in these cases. DUR118 if a job stays locked for ten seconds
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if no job was ever enqueued with one of
+   *     the contracts, {@link Problem#SCOPE_NOT_FOUND} if the scope does not exist, and {@link
+   *     Problem#SEVERAL_JOBS_MATCH} if a line's reference belongs to several jobs; nothing has
+   *     changed in these cases. {@link Problem#COMMAND_IN_PROGRESS} if a job stays locked for ten
+   *     seconds
    * @throws java.io.UncheckedIOException if a temporary file cannot be written or read
    */
   SettlementResult applyReport(

@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Problem;
 import dev.handofffence.Provisional;
 import java.util.Map;
 import java.util.Optional;
@@ -17,8 +18,8 @@ public interface WorkContent {
   /**
    * {@return the encoded payload}
    *
-   * @throws dev.handofffence.FenceException DUR435 if it cannot be {@linkplain
-   *     WorkOperator#encryption decrypted}
+   * @throws dev.handofffence.FenceException {@link Problem#ENCRYPTION_KEY_MISSING} if it cannot be
+   *     {@linkplain WorkOperator#encryption decrypted}
    */
   byte[] payload();
 
@@ -28,7 +29,8 @@ public interface WorkContent {
   /**
    * {@return the encoded result; empty unless the job succeeded with a result}
    *
-   * @throws dev.handofffence.FenceException DUR435 if it cannot be decrypted
+   * @throws dev.handofffence.FenceException {@link Problem#ENCRYPTION_KEY_MISSING} if it cannot be
+   *     decrypted
    */
   Optional<byte[]> result();
 

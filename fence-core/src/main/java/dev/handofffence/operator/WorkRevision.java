@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Problem;
 import dev.handofffence.Provisional;
 import java.util.UUID;
 
@@ -19,7 +20,8 @@ public sealed interface WorkRevision permits DefaultWorkRevision {
    * @param workId the job ID
    * @param revision the revision that was seen
    * @return the revision
-   * @throws dev.handofffence.FenceException DUR100 if the scope is not a valid identifier
+   * @throws dev.handofffence.FenceException {@link Problem#INVALID_REQUEST} if the scope is not a
+   *     valid identifier
    */
   static WorkRevision of(String scope, UUID workId, long revision) {
     return new DefaultWorkRevision(scope, workId, revision);

@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Problem;
 import dev.handofffence.Provisional;
 import java.util.List;
 import java.util.UUID;
@@ -43,9 +44,9 @@ public interface WorkerAdmin {
    *     runOnce}
    * @param audit the reason and actor to record
    * @return the process IDs of the sessions; empty if the worker has none
-   * @throws dev.handofffence.FenceException DUR100 if the worker has neither stopped nor
-   *     {@linkplain WorkerView#isLost been lost}, or if the role may not end the sessions. The
-   *     message then has the statement for a database administrator
+   * @throws dev.handofffence.FenceException {@link Problem#INVALID_REQUEST} if the worker has
+   *     neither stopped nor {@linkplain WorkerView#isLost been lost}, or if the role may not end
+   *     the sessions. The message then has the statement for a database administrator
    */
   List<Integer> disconnect(UUID workerId, AuditInfo audit);
 }

@@ -2,6 +2,7 @@ package dev.handofffence.store;
 
 import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -35,7 +36,8 @@ public sealed interface RetentionPolicy permits DefaultRetentionPolicy {
    *     worker's record is kept for the same time after its last heartbeat
    * @param keys how long a job's key is kept after the job finishes; at least seven days, and
    *     longer than {@code work}
-   * @throws FenceException DUR100 if a duration is too short or exceeds {@link #MAX_TTL}
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if a duration is too short or exceeds
+   *     {@link #MAX_TTL}
    */
   static RetentionPolicy of(Duration work, Duration keys) {
     return new DefaultRetentionPolicy(
@@ -49,8 +51,8 @@ public sealed interface RetentionPolicy permits DefaultRetentionPolicy {
    * {@return a copy of this policy that removes only jobs in the given states}
    *
    * @param states one or more of SUCCEEDED, FAILED and CANCELED
-   * @throws FenceException DUR100 if the set is empty or contains another state; also if an earlier
-   *     call has excluded one of the states
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the set is empty or contains another
+   *     state; also if an earlier call has excluded one of the states
    */
   @CheckReturnValue
   RetentionPolicy onlyStates(Set<WorkState> states);
@@ -63,8 +65,8 @@ public sealed interface RetentionPolicy permits DefaultRetentionPolicy {
    *     keeps the jobs of contracts without their own policy at least as long as this policy would
    * @param policy the policy for all versions of that contract
    * @return a copy of this policy
-   * @throws FenceException DUR100 if the name is invalid, or the policy has contracts of its own;
-   *     also if the contract already has another policy
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the name is invalid, or the policy
+   *     has contracts of its own; also if the contract already has another policy
    */
   @CheckReturnValue
   RetentionPolicy forContract(String contract, RetentionPolicy policy);

@@ -3,6 +3,7 @@ package dev.handofffence.worker;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import dev.handofffence.Provider;
 import dev.handofffence.Schedule;
 import dev.handofffence.WorkDefinition;
@@ -33,8 +34,8 @@ public interface Worker extends AutoCloseable {
    * @param queue a queue with the default scope. A worker always runs the jobs of all scopes and
    *     cannot be limited to one
    * @return a new builder
-   * @throws dev.handofffence.FenceException DUR100 if the queue has a scope other than {@code
-   *     default}
+   * @throws dev.handofffence.FenceException {@link Problem#INVALID_REQUEST} if the queue has a
+   *     scope other than {@code default}
    */
   static Builder builder(WorkQueue queue) {
     return new WorkerBuilder(queue);
@@ -69,8 +70,9 @@ public interface Worker extends AutoCloseable {
      *
      * @param definitions one definition per contract name
      * @return this builder
-     * @throws FenceException DUR100 if a contract already has a definition, or a definition lacks a
-     *     required reconciler, or omits a reconciler or callback that its executor implements
+     * @throws FenceException {@link Problem#INVALID_REQUEST} if a contract already has a
+     *     definition, or a definition lacks a required reconciler, or omits a reconciler or
+     *     callback that its executor implements
      */
     @CanIgnoreReturnValue
     Builder register(WorkDefinition<?, ?>... definitions);
@@ -78,12 +80,14 @@ public interface Worker extends AutoCloseable {
     /**
      * Declares schedules in the default scope. Only workers that declare a schedule enqueue its
      * jobs, so removing the declaration stops the schedule. If workers define the same schedule
-     * differently, the stored definition applies until no live worker holds it (DUR170).
+     * differently, the stored definition applies until no live worker holds it ({@link
+     * Problem#DECLARATION_NOT_IN_EFFECT}).
      *
      * @param schedules the schedules; register an executor for each of their contracts before
      *     starting the worker
      * @return this builder
-     * @throws dev.handofffence.FenceException DUR100 if a name is declared twice
+     * @throws dev.handofffence.FenceException {@link Problem#INVALID_REQUEST} if a name is declared
+     *     twice
      */
     @CanIgnoreReturnValue
     Builder schedule(Schedule... schedules);
@@ -94,8 +98,9 @@ public interface Worker extends AutoCloseable {
      * keep their declared values. This method therefore cannot remove a limit or a circuit breaker,
      * even with {@code Limit.none()}.
      *
-     * <p>Starting the worker fails with DUR100 if no registered contract uses the provider. For a
-     * contract that declares no provider, use the contract's name as the provider name.
+     * <p>Starting the worker fails with {@link Problem#INVALID_REQUEST} if no registered contract
+     * uses the provider. For a contract that declares no provider, use the contract's name as the
+     * provider name.
      *
      * @param provider the provider's name and the settings to change
      * @return this builder
@@ -118,7 +123,7 @@ public interface Worker extends AutoCloseable {
      *
      * @param concurrency 1 to 1,000
      * @return this builder
-     * @throws FenceException DUR100 if a value is out of range
+     * @throws FenceException {@link Problem#INVALID_REQUEST} if a value is out of range
      */
     @CanIgnoreReturnValue
     Builder concurrency(int concurrency);
@@ -134,7 +139,7 @@ public interface Worker extends AutoCloseable {
      *
      * @param size 1 to 10,000 connections; {@link #start} needs at least 4, and {@link #runOnce} 2
      * @return this builder
-     * @throws FenceException DUR100 if a value is out of range
+     * @throws FenceException {@link Problem#INVALID_REQUEST} if a value is out of range
      */
     @CanIgnoreReturnValue
     Builder connectionPoolSize(int size);
@@ -167,7 +172,7 @@ public interface Worker extends AutoCloseable {
      *
      * @param name 1 to 200 characters; need not be unique
      * @return this builder
-     * @throws FenceException DUR100 if a value is out of range
+     * @throws FenceException {@link Problem#INVALID_REQUEST} if a value is out of range
      */
     @CanIgnoreReturnValue
     Builder name(String name);
@@ -180,7 +185,7 @@ public interface Worker extends AutoCloseable {
      * @param min the initial interval: 1 ms to 1 hour
      * @param max the maximum interval: {@code min} to 1 hour
      * @return this builder
-     * @throws FenceException DUR100 if a value is out of range
+     * @throws FenceException {@link Problem#INVALID_REQUEST} if a value is out of range
      */
     @CanIgnoreReturnValue
     Builder pollInterval(Duration min, Duration max);
@@ -200,7 +205,7 @@ public interface Worker extends AutoCloseable {
      *
      * @param interval 100 ms to 5 minutes
      * @return this builder
-     * @throws FenceException DUR100 if a value is out of range
+     * @throws FenceException {@link Problem#INVALID_REQUEST} if a value is out of range
      */
     @CanIgnoreReturnValue
     Builder heartbeatInterval(Duration interval);
@@ -214,7 +219,7 @@ public interface Worker extends AutoCloseable {
      *
      * @param threshold 100 ms to 1 day
      * @return this builder
-     * @throws FenceException DUR100 if a value is out of range
+     * @throws FenceException {@link Problem#INVALID_REQUEST} if a value is out of range
      */
     @CanIgnoreReturnValue
     Builder stallThreshold(Duration threshold);
@@ -225,7 +230,7 @@ public interface Worker extends AutoCloseable {
      *
      * @param timeout zero to 1 day
      * @return this builder
-     * @throws FenceException DUR100 if a value is out of range
+     * @throws FenceException {@link Problem#INVALID_REQUEST} if a value is out of range
      */
     @CanIgnoreReturnValue
     Builder drainTimeout(Duration timeout);
@@ -236,7 +241,7 @@ public interface Worker extends AutoCloseable {
      *
      * @param timeout zero to 1 day
      * @return this builder
-     * @throws FenceException DUR100 if a value is out of range
+     * @throws FenceException {@link Problem#INVALID_REQUEST} if a value is out of range
      */
     @CanIgnoreReturnValue
     Builder stopTimeout(Duration timeout);
@@ -246,8 +251,8 @@ public interface Worker extends AutoCloseable {
      * outages.
      *
      * @return the running worker
-     * @throws FenceException DUR100 if no definition is registered or the connection pool is too
-     *     small to run any job
+     * @throws FenceException {@link Problem#INVALID_REQUEST} if no definition is registered or the
+     *     connection pool is too small to run any job
      */
     Worker start();
 
@@ -260,8 +265,8 @@ public interface Worker extends AutoCloseable {
      * @param maxTime how long each phase (jobs, reconcilers, callbacks) keeps starting calls: 1 ms
      *     to 366 days. Calls in progress are awaited, so the run can take longer
      * @return the counts; a database outage is reported by {@link RunResult#stoppedBy()}
-     * @throws FenceException DUR100 if a value is out of range, no definition is registered or the
-     *     connection pool is too small
+     * @throws FenceException {@link Problem#INVALID_REQUEST} if a value is out of range, no
+     *     definition is registered or the connection pool is too small
      */
     default RunResult runOnce(int maxJobs, Duration maxTime) {
       return runOnce(maxJobs, maxTime, CancellationToken.none());
@@ -277,8 +282,8 @@ public interface Worker extends AutoCloseable {
      * @param cancellation stops claiming and cancels the tokens of running executors and
      *     reconcilers
      * @return the counts; a database outage is reported by {@link RunResult#stoppedBy()}
-     * @throws FenceException DUR100 if a value is out of range, no definition is registered or the
-     *     connection pool is too small
+     * @throws FenceException {@link Problem#INVALID_REQUEST} if a value is out of range, no
+     *     definition is registered or the connection pool is too small
      */
     RunResult runOnce(int maxJobs, Duration maxTime, CancellationToken cancellation);
   }

@@ -2,6 +2,7 @@ package dev.handofffence.jta;
 
 import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import dev.handofffence.TransactionRunner;
 import jakarta.persistence.EntityManager;
 import jakarta.transaction.TransactionManager;
@@ -32,10 +33,10 @@ public sealed interface JtaTransactions extends TransactionRunner permits Defaul
    * @param manager the application's transaction manager
    * @param db the application's context, whose configuration callbacks receive. Its data source
    *     must be the queue's, and must enlist its connections in the current transaction; otherwise,
-   *     every enqueue, handoff and callback fails with DUR101.
+   *     every enqueue, handoff and callback fails with {@link Problem#TRANSACTION_REQUIRED}.
    * @return a runner for {@link dev.handofffence.WorkQueue#builder(DataSource, TransactionRunner)}
-   * @throws FenceException DUR100 unless the context was created from a data source, with the
-   *     PostgreSQL dialect
+   * @throws FenceException {@link Problem#INVALID_REQUEST} unless the context was created from a
+   *     data source, with the PostgreSQL dialect
    */
   static JtaTransactions of(TransactionManager manager, DSLContext db) {
     return new DefaultJtaTransactions(manager, db, List.of());
@@ -54,8 +55,8 @@ public sealed interface JtaTransactions extends TransactionRunner permits Defaul
   /**
    * {@return the current thread's JTA transaction, unless it has committed}
    *
-   * @throws FenceException DUR101 if the transaction is completing or was rolled back, as after a
-   *     timeout, or if the data source does not join it
+   * @throws FenceException {@link Problem#TRANSACTION_REQUIRED} if the transaction is completing or
+   *     was rolled back, as after a timeout, or if the data source does not join it
    */
   @Override
   Optional<Configuration> current();

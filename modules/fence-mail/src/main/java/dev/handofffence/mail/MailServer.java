@@ -3,6 +3,7 @@ package dev.handofffence.mail;
 import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.FenceException;
 import dev.handofffence.Limit;
+import dev.handofffence.Problem;
 import dev.handofffence.Provider;
 import dev.handofffence.ProviderAdapter;
 import dev.handofffence.ProviderSafety;
@@ -47,8 +48,8 @@ public sealed interface MailServer permits DefaultMailServer {
    *
    * @param session its properties are copied
    * @return the server
-   * @throws FenceException DUR100 if {@code mail.transport.protocol} is not {@code smtp} or {@code
-   *     smtps}
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if {@code mail.transport.protocol} is
+   *     not {@code smtp} or {@code smtps}
    */
   static MailServer of(Session session) {
     return of(session, null, null, -1);
@@ -63,7 +64,8 @@ public sealed interface MailServer permits DefaultMailServer {
    * @param host the host, or null for the session's
    * @param port the port, or -1 for the session's
    * @return the server
-   * @throws FenceException DUR100 if the protocol, port or envelope sender is invalid
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the protocol, port or envelope sender
+   *     is invalid
    */
   static MailServer of(
       Session session, @Nullable String protocol, @Nullable String host, int port) {
@@ -83,7 +85,7 @@ public sealed interface MailServer permits DefaultMailServer {
    * @param safety {@code MANUAL_RESOLUTION} never to send a message twice, or {@code IDEMPOTENT} if
    *     a rare duplicate is better than waiting for an operator
    * @return the contract
-   * @throws FenceException DUR100 if the name is invalid
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the name is invalid
    */
   static <P> WorkContract<P, Void> contract(String name, Class<P> payload, ProviderSafety safety) {
     return WorkContract.of(name, payload, Void.class, safety)

@@ -2,6 +2,7 @@ package dev.handofffence.stripe;
 
 import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import java.time.Duration;
@@ -35,7 +36,8 @@ public sealed interface StripeAccount extends StripeAdapters permits DefaultStri
    * @param apiKey a secret key, or a restricted key that can write PaymentIntents and refunds and
    *     read charges and disputes. If it cannot read its account, the ID is not verified.
    * @return the account
-   * @throws FenceException DUR100 if the ID or key is malformed, or stripe-java is older than 30
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the ID or key is malformed, or
+   *     stripe-java is older than 30
    */
   static StripeAccount of(String id, String apiKey) {
     return DefaultStripeAccount.of(id, apiKey);
@@ -50,7 +52,7 @@ public sealed interface StripeAccount extends StripeAdapters permits DefaultStri
    *     ProviderSafety)}
    * @param payload the payload class
    * @return the contract; its result is the ID of the PaymentIntent or refund
-   * @throws FenceException DUR100 if the name is invalid
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the name is invalid
    */
   static <P> WorkContract<P, String> contract(String name, Class<P> payload) {
     return DefaultStripeAccount.contract(name, payload);
@@ -62,7 +64,7 @@ public sealed interface StripeAccount extends StripeAdapters permits DefaultStri
    *
    * @param url an HTTP or HTTPS URL
    * @return a copy with this setting
-   * @throws FenceException DUR100 if the URL is invalid
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the URL is invalid
    */
   @CheckReturnValue
   StripeAccount url(String url);
@@ -72,7 +74,7 @@ public sealed interface StripeAccount extends StripeAdapters permits DefaultStri
    *
    * @param timeout 1 ms to 1 hour
    * @return a copy with this setting
-   * @throws FenceException DUR100 if the value is out of range
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the value is out of range
    */
   @CheckReturnValue
   StripeAccount timeout(Duration timeout);

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import com.stripe.param.PaymentIntentCaptureParams;
 import com.stripe.param.PaymentIntentCreateParams;
 import com.stripe.param.RefundCreateParams;
+import dev.handofffence.Problem;
 import dev.handofffence.Provider;
 import dev.handofffence.ProviderAdapter;
 import java.util.function.Function;
@@ -46,8 +47,8 @@ public sealed interface StripeAdapters permits StripeAccount, DefaultStripeAdapt
    * @param <P> the payload type
    * @param params returns a new builder with the amount, currency, customer and payment method. It
    *     is called twice for each request, and nothing is sent if it returns the same builder
-   *     (DUR100). Without a customer, the reconciler has only Stripe's search, which can lag by an
-   *     hour. For manual capture, use {@link #hold}.
+   *     ({@link Problem#INVALID_REQUEST}). Without a customer, the reconciler has only Stripe's
+   *     search, which can lag by an hour. For manual capture, use {@link #hold}.
    * @return the adapter
    */
   <P> ProviderAdapter<P, String> payment(Function<P, PaymentIntentCreateParams.Builder> params);

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.SettlementAdmin;
@@ -46,7 +47,7 @@ public sealed interface StripeSettlements permits DefaultStripeSettlements {
    * @param definitions the definitions of all Stripe jobs; those that do not use this account are
    *     skipped
    * @return the check, for all scopes
-   * @throws FenceException DUR100 if no definition has a Stripe adapter
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if no definition has a Stripe adapter
    */
   static StripeSettlements of(
       WorkOperator operator,
@@ -82,9 +83,9 @@ public sealed interface StripeSettlements permits DefaultStripeSettlements {
    * @param audit the reason and actor
    * @return the findings
    * @throws IOException if the file cannot be read, or Stripe cannot be asked; nothing has changed
-   * @throws FenceException DUR100 if the file is malformed, lacks a column or has only rows of
-   *     another period, if a required scope is missing, or if the account has no jobs; nothing has
-   *     changed. Otherwise as for {@link SettlementAdmin#applyReport}
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the file is malformed, lacks a column
+   *     or has only rows of another period, if a required scope is missing, or if the account has
+   *     no jobs; nothing has changed. Otherwise as for {@link SettlementAdmin#applyReport}
    */
   SettlementResult applyReport(Path report, Instant from, Instant to, AuditInfo audit)
       throws IOException;

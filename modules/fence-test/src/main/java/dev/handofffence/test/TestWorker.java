@@ -1,6 +1,7 @@
 package dev.handofffence.test;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.handofffence.Problem;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
@@ -121,7 +122,8 @@ public interface TestWorker {
    * lock}. As a side effect, it deletes all jobs from the queue.
    *
    * <p>One scenario disables the queue's scope, and enables it again when it ends. If the process
-   * is killed in between, the scope stays disabled (DUR107), and you need a new test database.
+   * is killed in between, the scope stays disabled ({@link Problem#SCOPE_DISABLED}), and you need a
+   * new test database.
    *
    * <p>The report names each {@code ifThrown} mapping that no scenario reached. That alone does not
    * fail the test; if the test passes, the names are logged as a warning.
