@@ -60,7 +60,7 @@ from unnest(cast(
     from durable.work
     where (
       durable.work.scope_key = :scope_key
-      and durable.work.idempotency_key between request.idempotency_key and request.idempotency_key
+      and (durable.work.idempotency_key = any (array [request.idempotency_key::text]))
       and durable.work.contract_name = request.name
     )
     order by durable.work.idempotency_key

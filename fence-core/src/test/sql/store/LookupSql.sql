@@ -108,7 +108,7 @@ where (
     from durable.work
     where (
       durable.work.scope_key = :scope_key
-      and durable.work.idempotency_key between :key and :key
+      and (durable.work.idempotency_key = any (array [:key::text]))
       and durable.work.contract_name = :contract
     )
     order by durable.work.idempotency_key

@@ -28,11 +28,13 @@ import dev.handofffence.internal.operations.query.SearchSql.Candidates;
 import dev.handofffence.internal.operations.query.SearchSql.Location;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Conditions;
+import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.ScopedSql;
+import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.operator.WorkFilter;
 import java.util.EnumMap;
 import java.util.List;
@@ -59,6 +61,10 @@ final class LocateSql {
   private static final Field<UUID> ID = named("work_id", SQLDataType.UUID);
 
   private static final Statement USE_INDEXES = ScopedSql.configure();
+
+  /** Without NO_SORT, PostgreSQL 18 reads and sorts the whole scope to find a range of keys. */
+  private static final Statement USE_KEY_INDEX =
+      ScopedSql.configure(StoreSql.setScope(SCOPE_KEY), PlannerSql.NO_SORT);
 
   /** Reads up to one more scope than fits into one query of {@link SearchSql}. */
   private static final Statement FIRST_SCOPES =
@@ -130,7 +136,7 @@ final class LocateSql {
     Rows rows =
         filter.scope().isPresent()
             ? context.query(
-                ScopedSql.USE_SCOPE,
+                USE_KEY_INDEX,
                 KEYS_IN_SCOPE,
                 binds.set(SCOPE_KEY, ScopeKey.of(filter.scope().get())))
             : context.query(USE_INDEXES, KEYS, binds);

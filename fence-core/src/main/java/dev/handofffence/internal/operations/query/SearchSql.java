@@ -327,7 +327,7 @@ public final class SearchSql {
         select(WORK.WORK_ID)
             .from(WORK)
             .where(WORK.SCOPE_KEY.eq(BATCH_SCOPE_KEY))
-            .and(WORK.IDEMPOTENCY_KEY.between(KEY, KEY))
+            .and(LookupSql.hasKey(KEY))
             .orderBy(WORK.IDEMPOTENCY_KEY.desc())
             .limit(inline(OperatorContext.MAX_ROWS))
             .asTable("keys");
