@@ -50,7 +50,7 @@ class SettlementApplyCommandTest {
   private WorkQueue queue;
   private UUID ambiguous;
 
-  private record Timeout(WorkContract<String, String> contract)
+  private record Unanswered(WorkContract<String, String> contract)
       implements WorkExecutor<String, String> {
     @Override
     public WorkExit<String> execute(WorkContext<String, String> work) {
@@ -68,7 +68,7 @@ class SettlementApplyCommandTest {
     queue.enqueueAndCommit(
         CHARGE.request("café", "secret").description("secret").label("customer", "secret"));
     Worker.builder(queue)
-        .register(new Timeout(CHARGE).definition())
+        .register(new Unanswered(CHARGE).definition())
         .runOnce(1, Duration.ofMinutes(5));
     ambiguous = queue.find(CHARGE, "café").orElseThrow().providerKey();
   }
