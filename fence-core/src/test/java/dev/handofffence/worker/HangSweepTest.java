@@ -95,6 +95,12 @@ class HangSweepTest {
           "further orders",
           () -> shop.hasServedLastOrders() || (!mustContinue && shop.namesAProblem()));
 
+      if (site.contains(" handoff ") && calls != HangingShop.ALL) {
+        shop.await("the end of the hung leases", shop::runsOnlyStuckAttempts);
+      } else if (site.startsWith("hook handoff ")) {
+        shop.await("a stall", () -> shop.isStalled() || shop.hasServedLastOrders());
+      }
+
       shop.release();
       shop.await("the end of every job", shop::isSettled);
       shop.verifyBooks();
