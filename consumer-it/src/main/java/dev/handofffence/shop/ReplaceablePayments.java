@@ -61,6 +61,13 @@ record ReplaceablePayments(DSLContext db, WorkQueue queue) {
     return newKey;
   }
 
+  boolean isPaid(DSLContext tx, Charge charge) {
+    return tx.fetchExists(
+        tx.selectFrom(PAYMENT)
+            .where(PAYMENT.ORDER_ID.eq(charge.orderId()), PAYMENT.EFFECT.eq("YES"))
+            .forNoKeyUpdate());
+  }
+
   List<UUID> ordersPaidTwice() {
     return db.select(PAYMENT.ORDER_ID)
         .from(PAYMENT)

@@ -11,6 +11,7 @@ import dev.handofffence.Evidence;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandWarning;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import java.io.IOException;
@@ -171,6 +172,22 @@ class ReplaceablePaymentsTest {
   }
 
   @Test
+  void retryOfAJobWhoseOrderIsPaid_isWarnedAboutAndDenied() {
+    deny();
+    replace(oldKey);
+    run(bank);
+    WorkFilter replaced = WorkFilter.byKey(oldKey).includingCanceled();
+    assertThat(CommandWarning.RETRY.text(operator.dryRun().retry(replaced, AUDIT).preview()))
+        .contains("replaced");
+
+    operator.retry(replaced, AUDIT);
+    run(bank);
+
+    assertThat(charges).hasSize(1);
+    assertThat(recorded()).containsExactly("NO", "YES");
+  }
+
+  @Test
   void lateYesAfterAPaidReplacement_isFound() {
     run(DECLINING);
     replace(oldKey);
@@ -259,7 +276,9 @@ class ReplaceablePaymentsTest {
   private WorkDefinition<Charge, String> definition(PaymentProvider provider) {
     return WorkDefinition.of(ChargeCard.CONTRACT)
         .authorize(
-            (tx, work) -> new OrderPayments(shop.db, shop.queue).mayCharge(tx, work.payload()))
+            (tx, work) ->
+                new OrderPayments(shop.db, shop.queue).mayCharge(tx, work.payload())
+                    && !payments.isPaid(tx, work.payload()))
         .send(work -> succeeded(provider.charge(work.providerKey(), work.payload())))
         .reference(chargeId -> chargeId)
         .ifThrown(CardDeclined.class, e -> rejected("card_declined"))

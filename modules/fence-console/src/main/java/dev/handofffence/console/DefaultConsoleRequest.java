@@ -59,7 +59,26 @@ final class DefaultConsoleRequest implements ConsoleRequest {
 
   @Override
   public Optional<String> parameter(String name) {
-    return Optional.ofNullable(parameters.get(name)).map(String::strip).filter(s -> !s.isEmpty());
+    return Optional.ofNullable(parameters.get(name))
+        .map(DefaultConsoleRequest::strip)
+        .filter(s -> !s.isEmpty());
+  }
+
+  /** Also removes the no-break and zero-width spaces that are pasted with an ID from a web page. */
+  private static String strip(String value) {
+    int start = 0;
+    int end = value.length();
+    while (start < end && isSpace(value.charAt(start))) {
+      start++;
+    }
+    while (start < end && isSpace(value.charAt(end - 1))) {
+      end--;
+    }
+    return value.substring(start, end);
+  }
+
+  private static boolean isSpace(char c) {
+    return Character.isWhitespace(c) || Character.isSpaceChar(c) || c == 0x200B || c == 0xFEFF;
   }
 
   @Override
