@@ -90,6 +90,28 @@ class CallbackTransactionTest {
     assertThat(notes()).isEmpty();
   }
 
+  /** JDBC code can roll back and write again without asking {@code tx} for the connection. */
+  @Test
+  void completionCallback_cannotEndItsTransactionThroughTheConnection() {
+    run(
+        Callback.COMPLETION,
+        tx ->
+            tx.connection(
+                connection -> {
+                  assertThatThrownBy(connection::rollback).hasMessageContaining("DUR101");
+                  assertThatThrownBy(connection::commit).hasMessageContaining("DUR101");
+                  assertThatThrownBy(() -> connection.setAutoCommit(true))
+                      .hasMessageContaining("DUR101");
+                  connection.setAutoCommit(false);
+                  connection.rollback(connection.setSavepoint());
+                  write(DSL.using(connection), "once");
+                }));
+
+    assertThat(notes()).containsExactly("once");
+    assertThat(store.database.queryValue("SELECT count(*) FROM durable.completion_event"))
+        .isEqualTo("0");
+  }
+
   @Test
   void runnerWithoutATransaction_keepsTheCompletionEvent() {
     AtomicInteger calls = new AtomicInteger();

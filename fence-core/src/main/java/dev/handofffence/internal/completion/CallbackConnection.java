@@ -1,0 +1,40 @@
+package dev.handofffence.internal.completion;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.internal.jdbc.CallersTransaction;
+import java.sql.Connection;
+import org.jooq.tools.jdbc.DefaultConnection;
+
+/**
+ * The connection behind a completion callback's {@code tx}. A rollback would restore the completion
+ * event, and the callback's later writes would then commit in every call. Unlike a handoff, a
+ * callback has no final checks that could notice that.
+ */
+final class CallbackConnection extends DefaultConnection {
+
+  CallbackConnection(Connection transaction) {
+    super(transaction);
+  }
+
+  @Override
+  public void commit() {
+    throw refused();
+  }
+
+  @Override
+  public void rollback() {
+    throw refused();
+  }
+
+  @Override
+  public void setAutoCommit(boolean autoCommit) {
+    if (autoCommit) {
+      throw refused();
+    }
+  }
+
+  private static FenceException refused() {
+    return CallersTransaction.required(
+        "A completion callback must not commit or roll back its transaction. Throw an exception, or use a savepoint.");
+  }
+}
