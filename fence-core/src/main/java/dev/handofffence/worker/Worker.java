@@ -213,9 +213,9 @@ public interface Worker extends AutoCloseable {
     /**
      * Sets the time without progress after which the worker is {@link WorkerHealth.State#STALLED}.
      * A completion callback that runs this long is rolled back, interrupted and retried. An attempt
-     * whose handoff runs this long loses its lease at the next renewal, and sends nothing. That
-     * limit does not apply to the provider call, or to a direct call of {@link
-     * dev.handofffence.HandoffFence} (protocol section 4). Default: 60 seconds.
+     * whose handoff runs this long loses its lease, and sends nothing. That limit does not apply to
+     * the provider call, or to a direct call of {@link dev.handofffence.HandoffFence} (protocol
+     * section 4). Default: 60 seconds.
      *
      * @param threshold 100 ms to 1 day
      * @return this builder

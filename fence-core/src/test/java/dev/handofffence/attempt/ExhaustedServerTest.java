@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.CancellationToken;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Store;
@@ -86,6 +87,23 @@ class ExhaustedServerTest {
       store.database.execute("DROP TRIGGER refuse ON durable.permit");
       WorkerFixture.untilSucceeded(store, refused);
       WorkerFixture.untilSucceeded(store, later);
+    }
+  }
+
+  @Test
+  void handoffsThatFailForLackOfSpace_makeTheWorkerUnavailable() {
+    store.enqueue(contract);
+    var definition =
+        WorkDefinition.of(contract)
+            .authorize((tx, work) -> tx.execute("DO $$ BEGIN RAISE SQLSTATE '53100'; END $$") == 0)
+            .send(work -> WorkExit.succeeded("paid"));
+
+    try (Worker worker = store.builder().register(definition).start()) {
+      untilHealth(
+          worker,
+          health ->
+              health.state() == State.UNAVAILABLE
+                  && health.detail().orElseThrow().contains("53100"));
     }
   }
 

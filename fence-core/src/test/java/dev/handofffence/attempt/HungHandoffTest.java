@@ -113,6 +113,20 @@ class HungHandoffTest {
     }
   }
 
+  /** The other job only makes the worker look at its leases sooner. */
+  @Test
+  void longLease_doesNotExtendTheLimit() {
+    store
+        .queue()
+        .enqueueAndCommit(contract.leaseDuration(Duration.ofHours(1)).request("hung-long", ""));
+    enqueueRenewedEarly("hung-short");
+
+    try (Worker worker = start(hangingIn(Phase.AUTHORIZATION))) {
+      untilHealth(worker, health -> health.stuck() == 2);
+      mayReturn.complete(null);
+    }
+  }
+
   /** With a runner, the commit is outside the fence's call. */
   @Test
   void silentCommitOfTheLibrarysTransaction_isAborted() {

@@ -41,7 +41,9 @@ final class FailedStarts {
       return new HealthIssue(known.problem(), detail);
     }
     FailureKind kind = FailureKind.of(thrown);
-    return kind == FailureKind.UNAVAILABLE || kind == FailureKind.NOT_GRANTED
+    return kind == FailureKind.UNAVAILABLE
+            || kind == FailureKind.EXHAUSTED
+            || kind == FailureKind.NOT_GRANTED
         ? new HealthIssue(Problem.STORE_UNAVAILABLE, detail + ": " + SqlFailure.detail(thrown))
         : null;
   }

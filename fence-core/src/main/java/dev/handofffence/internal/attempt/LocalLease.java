@@ -18,6 +18,12 @@ final class LocalLease {
   /** The thread pool must start an attempt within a third of the configured lease duration. */
   private static final int START_TIMEOUT_DIVISOR = 3;
 
+  /**
+   * The time in which an attempt that has lost its lease should return. It allows for aborting a
+   * connection.
+   */
+  private static final long RETURN_NANOS = Duration.ofSeconds(10).toNanos();
+
   private final long durationNanos;
   private final long claimedAt;
 
@@ -51,8 +57,12 @@ final class LocalLease {
     return now - claimedAt > durationNanos / START_TIMEOUT_DIVISOR;
   }
 
+  /** Also cuts a long lease short, because a stall counts from its end. */
   void markLost() {
     isLost = true;
+    long now = System.nanoTime();
+    long remaining = endsAt - now;
+    endsAt = now + Math.min(remaining, RETURN_NANOS);
   }
 
   boolean isLost() {

@@ -36,4 +36,15 @@ class LocalLeaseTest {
     assertThat(lease.renewAt()).isEqualTo(CLAIMED_AT + Duration.ofMillis(1_500).toNanos());
     assertThat(lease.isStartOverdue(lease.endsAt())).isFalse();
   }
+
+  @Test
+  void lostLease_endsWithinTenSeconds_howeverLongItWas() {
+    Duration day = Duration.ofDays(1);
+    LocalLease lost = new LocalLease(day, System.nanoTime(), day.toNanos());
+
+    lost.markLost();
+
+    assertThat(lost.endsAt() - System.nanoTime())
+        .isLessThanOrEqualTo(Duration.ofSeconds(10).toNanos());
+  }
 }
