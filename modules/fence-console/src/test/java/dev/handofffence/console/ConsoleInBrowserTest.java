@@ -73,7 +73,7 @@ class ConsoleInBrowserTest {
       assertThat(page.locator(".situation")).containsText("must be resolved manually");
 
       radioButton(page, "The effect happened").check();
-      field(page, "Provider result").fill("ch_17");
+      field(page, "Provider result (optional)").fill("ch_17");
       button(page, "Preview").click();
       confirm(page, "The charge is in the dashboard");
 
@@ -93,7 +93,7 @@ class ConsoleInBrowserTest {
 
       tabTo(page, radioButton(page, "The effect happened"));
       page.keyboard().press("Space");
-      type(page, field(page, "Provider result"), "ch_17");
+      type(page, field(page, "Provider result (optional)"), "ch_17");
       tabTo(page, button(page, "Preview"));
       page.keyboard().press("Enter");
       assertThat(page.getByRole(AriaRole.ALERT)).containsText("has not confirmed");

@@ -43,7 +43,8 @@ public final class SendReceipt implements WorkExecutor<String, Void> {
 
   private static boolean maySend(Connection connection, String recipient) throws SQLException {
     try (var query =
-        connection.prepareStatement("SELECT opted_out FROM recipient WHERE name = ? FOR NO KEY UPDATE")) {
+        connection.prepareStatement(
+            "SELECT opted_out FROM recipient WHERE name = ? FOR NO KEY UPDATE")) {
       query.setString(1, recipient);
       try (var row = query.executeQuery()) {
         return row.next() && !row.getBoolean(1);
