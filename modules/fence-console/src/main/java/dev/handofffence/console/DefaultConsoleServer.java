@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -65,7 +66,7 @@ final class DefaultConsoleServer implements ConsoleServer {
             }
           }
         });
-    server.start();
+    CompletableFuture.runAsync(server::start, RestartingThreads::start).join();
     return new DefaultConsoleServer(server, threads);
   }
 
