@@ -2,6 +2,7 @@ package dev.handofffence.worker;
 
 import static dev.handofffence.fixture.WorkerFixture.until;
 import static dev.handofffence.fixture.WorkerFixture.untilHealth;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -154,7 +155,8 @@ class BoundedWaitsTest {
       until(
           () ->
               reports.getCount() == 0
-                  && !Arrays.toString(callback.get().getStackTrace()).contains("CompletionLoop"));
+                  && !Arrays.toString(requireNonNull(callback.get()).getStackTrace())
+                      .contains("CompletionLoop"));
       untilHealth(
           worker, health -> health.detail().orElse("").endsWith("completion callbacks are stuck"));
       mayReturn.complete(null);

@@ -10,6 +10,7 @@ import dev.handofffence.internal.thread.Threads;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collection;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -66,7 +67,7 @@ public final class ExecutorSlots {
   private final Invoker invoker;
   private final ConnectionSlots connections;
   private final Map<UUID, Attempt> current = new ConcurrentHashMap<>();
-  private final ArrayDeque<Attempt> waiting = new ArrayDeque<>();
+  private final Deque<Attempt> waiting = new ArrayDeque<>();
 
   /** The number of reserved or occupied slots. */
   private int usedSlots;

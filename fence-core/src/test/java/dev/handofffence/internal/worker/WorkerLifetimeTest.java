@@ -3,28 +3,40 @@ package dev.handofffence.internal.worker;
 import static dev.handofffence.fixture.WorkerFixture.until;
 import static dev.handofffence.fixture.WorkerFixture.untilState;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import com.zaxxer.hikari.HikariDataSource;
+import dev.handofffence.Evidence;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Body;
+import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Network;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkerFixture;
 import dev.handofffence.internal.completion.CompletionLoop;
+import dev.handofffence.internal.jdbc.StoreConnection;
 import dev.handofffence.internal.loop.Connections;
 import dev.handofffence.internal.loop.Loop;
 import dev.handofffence.worker.Worker;
 import dev.handofffence.worker.WorkerHealth;
 import dev.handofffence.worker.WorkerHealth.State;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.lang.reflect.Field;
 import java.net.Socket;
+import java.sql.Connection;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.locks.ReentrantLock;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -58,6 +70,75 @@ class WorkerLifetimeTest {
         assertThat(health.detail())
             .contains("the thread " + loop.name() + " terminated unexpectedly");
       }
+    }
+  }
+
+  @Test
+  void longIterationThatMakesProgress_isNotReportedAsBlocked() throws Exception {
+    var reconciled = Store.testContract(ProviderSafety.RECONCILE_BEFORE_RETRY);
+    var definition =
+        Body.executor(
+            reconciled,
+            work -> WorkExit.ambiguous("lost"),
+            (work, token) -> Evidence.applied("found"));
+    UUID job = store.enqueue(reconciled);
+    store.builder().register(definition).runOnce(1, WorkerFixture.TIMEOUT);
+    store.change("dispatch", job, "reconcile_at = now() + interval '1 day'");
+    VarHandle startedAt =
+        MethodHandles.privateLookupIn(Loop.class, MethodHandles.lookup())
+            .findVarHandle(Loop.class, "iterationStartedAt", long.class);
+    CompletableFuture<WorkerHealth> duringClaim = new CompletableFuture<>();
+
+    try (Network network = new Network();
+        HikariDataSource pool = network.pool(store.database, 10);
+        HikariDataSource polls = network.pool(store.database, DurableDatabase.DISPATCHER, 2);
+        Worker worker = store.builder(pool).dispatcher(polls).register(definition).start()) {
+      Loop loop = (Loop) field(DefaultWorker.class, "reconciliations").get(worker);
+      network.onRequest(
+          link -> {
+            if (Network.isCalledBy("Reconciliations.find")) {
+              startedAt.setVolatile(loop, System.nanoTime() - Duration.ofDays(1).toNanos());
+            } else if (Network.isCalledBy("ReconciliationPoller.claimAndStart")) {
+              duringClaim.complete(worker.health());
+            }
+          });
+      store.change("dispatch", job, "reconcile_at = now()");
+
+      until(duringClaim::isDone);
+      assertThat(duringClaim.get().detail().orElse("")).doesNotContain(loop.name());
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void renewal_takesTheConnectionThatBecomesFree(boolean isMain) {
+    // A pause of the machine can make a renewal give up on both connections, so this may repeat.
+    until(() -> renewsOnFreedConnection(isMain));
+  }
+
+  /** Frees one of two busy connections after a renewal has begun to wait for the second. */
+  private boolean renewsOnFreedConnection(boolean isMain) throws Exception {
+    Connections connections =
+        new Connections(WorkerParts.configOf(store.builder().register(succeeding)));
+    try (StoreConnection freed = isMain ? connections.main() : connections.heartbeat();
+        StoreConnection busy = isMain ? connections.heartbeat() : connections.main()) {
+      var renewal = new FutureTask<Connection>(() -> connections.onAny(used -> used));
+      Thread renewer = new Thread(renewal);
+      var lock = (ReentrantLock) field(StoreConnection.class, "lock").get(connections.heartbeat());
+
+      return busy.execute(
+          held -> {
+            Connection expected =
+                freed.execute(
+                    own -> {
+                      renewer.start();
+                      while (!lock.hasQueuedThreads() && !renewal.isDone()) {
+                        Thread.onSpinWait();
+                      }
+                      return own;
+                    });
+            return expected.equals(assertDoesNotThrow(() -> renewal.get()));
+          });
     }
   }
 
