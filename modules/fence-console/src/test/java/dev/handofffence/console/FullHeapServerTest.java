@@ -70,7 +70,7 @@ class FullHeapServerTest {
     }
     for (int i = 0; i < 10; i++) {
       allocateUntilFull(1);
-      Thread.sleep(200);
+      Thread.sleep(200); // Awaitility would allocate
     }
     BALLAST.set(null);
   }
