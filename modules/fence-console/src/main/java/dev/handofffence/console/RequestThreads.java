@@ -4,10 +4,11 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 /**
@@ -24,16 +25,14 @@ final class RequestThreads implements Executor, AutoCloseable {
   private final ThreadPoolExecutor threads =
       new ThreadPoolExecutor(
           MAX_EXCHANGES, MAX_EXCHANGES, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>());
-
+  private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
   private final Map<Thread, Long> deadlines = new HashMap<>();
   private final long timeoutNanos;
-  private final Thread timer;
-  private volatile boolean isClosed;
 
   RequestThreads(Duration timeout) {
     timeoutNanos = timeout.toNanos();
     threads.allowCoreThreadTimeOut(true);
-    timer = RestartingThreads.start(this::enforceTimeouts);
+    var unused = timer.scheduleWithFixedDelay(this::interruptOverdue, 1, 1, TimeUnit.SECONDS);
   }
 
   @Override
@@ -72,26 +71,22 @@ final class RequestThreads implements Executor, AutoCloseable {
     Thread.interrupted();
   }
 
-  private void enforceTimeouts() {
-    while (!isClosed && !Thread.currentThread().isInterrupted()) {
-      interruptOverdue();
-      LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(1));
-    }
-  }
-
   private synchronized void interruptOverdue() {
-    deadlines.forEach(
-        (thread, deadline) -> {
-          if (System.nanoTime() - deadline >= 0) {
-            thread.interrupt();
-          }
-        });
+    try {
+      deadlines.forEach(
+          (thread, deadline) -> {
+            if (System.nanoTime() - deadline >= 0) {
+              thread.interrupt();
+            }
+          });
+    } catch (OutOfMemoryError e) {
+      // The timer would never run a task again that has thrown.
+    }
   }
 
   @Override
   public void close() {
-    isClosed = true;
-    LockSupport.unpark(timer);
+    timer.shutdownNow();
     threads.shutdown();
     try {
       threads.awaitTermination(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
