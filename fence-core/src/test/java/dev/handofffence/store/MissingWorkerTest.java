@@ -1,0 +1,113 @@
+package dev.handofffence.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.Provider;
+import dev.handofffence.WorkContract;
+import dev.handofffence.fixture.Store;
+import dev.handofffence.fixture.WorkRows;
+import dev.handofffence.fixture.WorkerFixture;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.FlowTarget;
+import dev.handofffence.store.WorkStore.Finding;
+import dev.handofffence.worker.Worker;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests that {@link WorkStore#diagnose} reports overdue jobs that no worker would run. */
+class MissingWorkerTest {
+
+  private static final AuditInfo AUDIT = AuditInfo.reason("not live yet");
+
+  @AutoClose private final Store store = new Store();
+  private final WorkContract<String, String> contract = WorkerFixture.keyed();
+
+  @Test
+  void contractThatOnlyAnEarlierReleaseRan_isReportedOnce_andOtherWorkersStayHealthy() {
+    start(contract).close();
+    writeOverdueJob("a");
+    store.change("dispatch", writeOverdueJob("b"), "attempt = 1");
+
+    try (Worker renamed = start(WorkerFixture.keyed())) {
+      assertThat(findings())
+          .singleElement()
+          .satisfies(finding -> assertThat(finding.message()).contains(contract.name()))
+          .satisfies(finding -> assertThat(finding.fix()).contains("runOnce"));
+      WorkerFixture.untilHealthy(renamed);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          attempt = 0                       | 1
+          attempt = 1                       | 1
+          blocked = true                    | 0
+          due_at = now()                    | 0
+          due_at = now() + interval '1 day' | 0
+          """)
+  void job_countsOnlyIfItHasWaitedForAWorker(String change, int expected) {
+    store.change("dispatch", writeOverdueJob("a"), change);
+
+    assertThat(findings()).hasSize(expected);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"stopped_at = now()", "heartbeat_at = now() - interval '1 day'"})
+  void workerWithAnyVersion_countsWhileItIsLive(String end) {
+    start(contract.version(2)).close();
+    store.database.execute(
+        "UPDATE durable.worker SET stopped_at = NULL, heartbeat_interval = interval '1 hour'");
+    writeOverdueJob("a");
+    assertThat(findings()).isEmpty();
+
+    store.database.execute("UPDATE durable.worker SET " + end);
+
+    assertThat(findings()).hasSize(1);
+  }
+
+  @Test
+  void pausedJobs_areNotReported_butThoseOfOtherScopesAre() {
+    start(contract.provider(Provider.named("bank"))).close();
+    writeOverdueJob("a");
+    for (FlowTarget target :
+        List.of(FlowTarget.ofContract(contract.name()), FlowTarget.ofProvider("bank"))) {
+      store.operator().flow().pause(target, AUDIT);
+      assertThat(findings()).as("%s", target).isEmpty();
+      store.operator().flow().resume(target, AUDIT);
+    }
+    store.operator().flow().pause(FlowTarget.ofScope("a"), AUDIT);
+    assertThat(findings()).isEmpty();
+
+    writeOverdueJob("b");
+
+    assertThat(findings()).hasSize(1);
+  }
+
+  private UUID writeOverdueJob(String scope) {
+    return WorkRows.of(store.database, contract)
+        .in(scope)
+        .due("now() - interval '6 minutes'")
+        .write();
+  }
+
+  private Worker start(WorkContract<String, String> registered) {
+    Worker worker = store.worker(registered, WorkerFixture.succeeding()).start();
+    WorkerFixture.untilHealthy(worker);
+    return worker;
+  }
+
+  private List<Finding> findings() {
+    return store.workStore().diagnose(Duration.ofHours(1)).stream()
+        .filter(finding -> finding.message().contains("no live worker"))
+        .toList();
+  }
+}
