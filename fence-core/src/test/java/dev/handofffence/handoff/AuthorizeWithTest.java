@@ -5,20 +5,26 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.Effect;
 import dev.handofffence.Handoff;
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.TransactionRunner;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.worker.Worker;
 import java.time.Duration;
+import java.util.ConcurrentModificationException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
+import org.jooq.Configuration;
 import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
+import org.jooq.TransactionalCallable;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -103,6 +109,37 @@ class AuthorizeWithTest {
 
     expectRetry(run(definition.in(rollsBack), false));
     run(definition, true);
+
+    assertThat(posted).containsExactly(2).isEqualTo(committed());
+  }
+
+  /** Unlike {@code in}, a runner can ask the authorization twice in one attempt. */
+  @Test
+  void runnerThatRepeatsItsTransaction_sendsTheValueThatCommitted() {
+    TransactionRunner repeating =
+        new TransactionRunner() {
+          @Override
+          public void flush(Configuration transaction) {
+            if (handoffs.get() == 1) {
+              throw new ConcurrentModificationException("an optimistic lock has failed");
+            }
+          }
+
+          @Override
+          public <T> T inNewTransaction(TransactionalCallable<T> body) {
+            try {
+              return dsl.transactionResult(body);
+            } catch (ConcurrentModificationException e) {
+              return dsl.transactionResult(body);
+            }
+          }
+        };
+    store.queue().enqueueAndCommit(contract.request(KEY, "reminder"));
+
+    Worker.builder(WorkQueue.builder(store.runtime(), repeating).build())
+        .dispatcher(store.dispatcher())
+        .register(post(this::nextLetter))
+        .runOnce(1, Duration.ofMinutes(5));
 
     assertThat(posted).containsExactly(2).isEqualTo(committed());
   }
