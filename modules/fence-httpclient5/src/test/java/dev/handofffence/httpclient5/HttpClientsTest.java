@@ -90,9 +90,13 @@ class HttpClientsTest {
 
   private static final Duration AN_HOUR = Duration.ofHours(1);
 
+  /** Keeps a retry or a lookup from becoming due before the test advances the time. */
+  private static final RetryPolicy HOURLY = RetryPolicy.maxAttempts(2).backoff(AN_HOUR, AN_HOUR);
+
   private static final WorkContract<Long, String> WITH_TOKEN =
       WorkContract.of("with-token", Long.class, String.class, MANUAL_RESOLUTION)
-          .sendTimeLimit(AN_HOUR);
+          .sendTimeLimit(AN_HOUR)
+          .retryPolicy(HOURLY);
 
   @AutoClose private final Bank bank = new Bank();
   private TestWorker worker;
@@ -550,7 +554,7 @@ class HttpClientsTest {
     var contract =
         WorkContract.of("job-" + UUID.randomUUID(), String.class, String.class, safety)
             .sendTimeLimit(AN_HOUR)
-            .retryPolicy(RetryPolicy.maxAttempts(2).backoff(AN_HOUR, AN_HOUR));
+            .retryPolicy(HOURLY);
     if (safety == ProviderSafety.PROVIDER_KEYED) {
       contract = contract.idempotencyWindow(Duration.ofHours(24));
     }

@@ -37,7 +37,8 @@ final class ExceptionMappings {
         "ifThrown("
             + type.getSimpleName()
             + ") may also match timeouts and server errors, which can occur after an effect. Register"
-            + " the client's exceptions for these failures with FakeProvider.mayThrow, so that the mapping is tested.";
+            + " the client's exceptions for these failures with FakeProvider.mayThrow, so that the mapping is tested."
+            + " If the class is your own and never stands for such a failure, declare it final instead.";
     if (Modifier.isAbstract(type.getModifiers())) {
       throw new AssertionError(message);
     } else if (!Modifier.isFinal(type.getModifiers())) {

@@ -29,6 +29,10 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  * queue is cleared before each test; application tables are not. Clearing fails while a background
  * worker has a live heartbeat, so close any worker that a test starts.
  *
+ * <p>The test's sessions have a {@code lock_timeout} of 10 seconds and a {@code statement_timeout}
+ * of 30 seconds. They may stay idle in a transaction for 24 days, so a breakpoint does not end
+ * them.
+ *
  * <p>To use an existing server (PostgreSQL 16 or newer), set the environment variable or system
  * property {@code FENCE_TEST_JDBC_URL} to a JDBC URL with superuser credentials. Otherwise the
  * JUnit configuration parameter {@code fence.test.server} selects {@code embedded}, {@code

@@ -61,6 +61,22 @@ final class ServerSql {
             name(database), name(template), name(owner));
   }
 
+  /**
+   * Gives a role the three timeouts that a handoff needs, in one database only. The first two are
+   * the library's defaults. The idle timeout is close to PostgreSQL's maximum, because it would end
+   * a session whose test is paused at a breakpoint.
+   */
+  static void setTimeouts(DataSource superuser, String database, String role) {
+    dsl(superuser)
+        .execute(
+            """
+            alter role {0} in database {1} set lock_timeout = '10s';
+            alter role {0} in database {1} set statement_timeout = '30s';
+            alter role {0} in database {1} set idle_in_transaction_session_timeout = '24d'
+            """,
+            name(role), name(database));
+  }
+
   static void dropDatabase(DataSource superuser, String database) {
     dsl(superuser).execute("drop database if exists {0} with (force)", name(database));
   }

@@ -20,9 +20,16 @@ import org.jooq.Configuration;
  * <pre>{@code
  * worker.register(definition);
  * bank.dropResponse();
- * worker.run(request);
- * worker.advance(Duration.ofMinutes(1)); // runs the retry
+ * Duration hour = Duration.ofHours(1);
+ * var before = worker.run(request.retryPolicy(RetryPolicy.maxAttempts(2).backoff(hour, hour)));
+ * worker.advance(hour); // runs the retry
+ * var after = queue.find(request.contract(), request.key()).orElseThrow();
  * }</pre>
+ *
+ * <p><b>Real time passes as well as simulated time.</b> By default, the first retry is due after
+ * one second. On a slow machine or after a breakpoint, any method that runs jobs can therefore run
+ * it without {@link #advance}. To assert the state before a retry, give the request a long backoff,
+ * as above.
  *
  * <p>The methods that run jobs, advance time or delete jobs throw {@link IllegalStateException}
  * while another worker has a live heartbeat in the store. That check misses processes without a
@@ -62,7 +69,8 @@ public interface TestWorker {
    * @param <P> the payload type
    * @param <R> the result type
    * @param request the job to enqueue
-   * @return the job in its current state. It may still be waiting for a retry.
+   * @return a snapshot of the job, which may still be waiting for a retry. To see later changes,
+   *     read the job again with {@link WorkQueue#find}.
    */
   <P, R> Work<P, R> run(WorkRequest<P, R> request);
 

@@ -491,7 +491,7 @@ final class FailureModesTest {
                     .ifThrown(ClientException.class, e -> failedWithoutEffect("failed"))
                     .thenSend(key -> succeeded(bank.call(key))));
     assertThatThrownBy(() -> verifyFailureModes(executor.definition()))
-        .hasMessageContainingAll("ifThrown(ClientException)", "mayThrow");
+        .hasMessageContainingAll("ifThrown(ClientException)", "mayThrow", "final");
   }
 
   @Test

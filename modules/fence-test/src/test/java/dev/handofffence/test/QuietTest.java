@@ -1,25 +1,32 @@
 package dev.handofffence.test;
 
+import static dev.handofffence.ProviderSafety.IDEMPOTENT;
 import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.Evidence;
+import dev.handofffence.Handoff;
 import dev.handofffence.LookupDelay;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkReconciler;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.time.Duration;
+import javax.sql.DataSource;
+import org.jooq.DSLContext;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests that the output of injected faults appears only if the verification fails. */
+/** Tests that a correct test prints neither warnings nor the output of injected faults. */
 @FenceTest(migrations = {})
 final class QuietTest {
 
@@ -71,6 +78,39 @@ final class QuietTest {
         .isInstanceOf(AssertionError.class);
 
     assertThat(console.toString(UTF_8)).containsSubsequence("sent", "sent", "the search has a bug");
+  }
+
+  @Test
+  void handoffInTheTestsOwnTransaction_warnsOfNothing(DataSource database, DSLContext db) {
+    runIn(database, fence -> db.transaction(fence::execute));
+
+    assertThat(console.toString(UTF_8)).isEmpty();
+  }
+
+  @Test
+  void handoffInASessionWithoutTimeouts_stillWarns(DataSource database, DSLContext db) {
+    runIn(
+        database,
+        fence ->
+            db.transaction(
+                tx -> {
+                  tx.dsl().execute("SET LOCAL lock_timeout = 0");
+                  fence.execute(tx);
+                }));
+
+    assertThat(console.toString(UTF_8)).contains("Set all three for the role");
+  }
+
+  /** Uses a new queue, because a queue warns only once. */
+  private static void runIn(DataSource database, Handoff.Transaction transaction) {
+    var contract = WorkContract.of("note", String.class, String.class, IDEMPOTENT);
+    TestWorker.on(WorkQueue.of(DSL.using(database, SQLDialect.POSTGRES)), database)
+        .register(
+            WorkDefinition.of(contract)
+                .alwaysAuthorized()
+                .send(work -> WorkExit.succeeded("sent"))
+                .in(transaction))
+        .run(contract.request("order-1", ""));
   }
 
   private void verify(TestWorker worker, WorkReconciler<String, String> reconciler) {

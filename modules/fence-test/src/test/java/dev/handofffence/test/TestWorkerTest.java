@@ -30,6 +30,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how {@link TestWorker} runs jobs, lists them and simulates the passage of time. */
 @FenceTest(migrations = {})
@@ -90,6 +92,22 @@ final class TestWorkerTest {
       assertThat(own.run(CONTRACT.request("mail-1", text)).state()).isEqualTo(WorkState.SUCCEEDED);
       assertThat(own.enqueued(CONTRACT)).hasSize(2);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void handoff_limitsItsWaitsButSurvivesABreakpoint(boolean hasOwnTransaction, DSLContext db) {
+    String timeouts =
+        "SELECT concat_ws(' ', current_setting('lock_timeout'), current_setting('statement_timeout'),"
+            + " current_setting('idle_in_transaction_session_timeout'))";
+    var definition =
+        WorkDefinition.of(CONTRACT)
+            .authorizeWith((tx, work) -> tx.resultQuery(timeouts).fetchOptionalInto(String.class))
+            .send((work, settings) -> WorkExit.succeeded(settings));
+    worker.register(
+        hasOwnTransaction ? definition.in(fence -> db.transaction(fence::execute)) : definition);
+
+    assertThat(worker.run(CONTRACT.request("mail-1", "hello")).result()).contains("10s 30s 24d");
   }
 
   @Test
