@@ -4,8 +4,8 @@ import static dev.handofffence.fixture.ApplicationSchema.record;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.WorkQueue;
-import dev.handofffence.fixture.CapturedLog;
 import dev.handofffence.fixture.RunningJob;
+import dev.handofffence.testing.CapturedLog;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

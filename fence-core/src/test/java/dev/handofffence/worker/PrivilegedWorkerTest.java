@@ -3,9 +3,9 @@ package dev.handofffence.worker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.fixture.Body;
-import dev.handofffence.fixture.CapturedLog;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkerFixture;
+import dev.handofffence.testing.CapturedLog;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AutoClose;

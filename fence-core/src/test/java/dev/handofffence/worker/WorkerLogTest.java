@@ -9,13 +9,17 @@ import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.Body;
-import dev.handofffence.fixture.CapturedLog;
 import dev.handofffence.fixture.Keys;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkerFixture;
 import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.testing.CapturedLog;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import javax.net.ssl.SSLHandshakeException;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
@@ -65,6 +69,25 @@ class WorkerLogTest {
         .singleElement()
         .asString()
         .contains("WARN", job.toString(), "http_503");
+  }
+
+  @Test
+  void mappedException_namesTheNetworkFailureThatItWraps_withoutAnyMessage() {
+    store.enqueue(contract);
+    Throwable handshake = new SSLHandshakeException("secret").initCause(new EOFException("secret"));
+
+    run(
+        WorkDefinition.of(contract)
+            .alwaysAuthorized()
+            .send(
+                work -> {
+                  throw new UncheckedIOException(new IOException(handshake));
+                })
+            .ifThrown(UncheckedIOException.class, e -> WorkExit.ambiguous("no_response")));
+
+    assertThat(log.text().strip())
+        .endsWith("no_response, java.io.UncheckedIOException, javax.net.ssl.SSLHandshakeException")
+        .doesNotContain("secret");
   }
 
   @Test

@@ -2,7 +2,7 @@ package dev.handofffence.internal.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.fixture.CapturedLog;
+import dev.handofffence.testing.CapturedLog;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;

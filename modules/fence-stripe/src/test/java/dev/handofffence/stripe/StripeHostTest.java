@@ -8,9 +8,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.stripe.Stripe;
 import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpsConfigurator;
-import com.sun.net.httpserver.HttpsServer;
 import dev.handofffence.test.FakeStripe;
+import dev.handofffence.testing.CapturedLog;
+import dev.handofffence.testing.SelfSignedServer;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,17 +21,12 @@ import java.net.Proxy;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
-import java.security.KeyStore;
-import java.util.ArrayList;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
-import javax.net.ssl.KeyManagerFactory;
-import javax.net.ssl.SSLContext;
-import javax.net.ssl.TrustManagerFactory;
-import javax.net.ssl.X509TrustManager;
 import okhttp3.Credentials;
 import okhttp3.OkHttpClient;
 import org.junit.jupiter.api.Tag;
@@ -43,7 +38,6 @@ import org.junit.jupiter.api.io.TempDir;
 class StripeHostTest extends StripeFixture {
 
   private static final String LOGIN = Credentials.basic("shop", "secret");
-  private static final String PASSWORD = "only-for-tests";
 
   @Test
   void oldSdkOnTheClassPath_isRefusedWhenTheAccountIsCreated() throws Exception {
@@ -60,32 +54,19 @@ class StripeHostTest extends StripeFixture {
   /** The HTTP client of JDK 17 drops the API key in this situation (JDK-8326949). */
   @Test
   void proxyWithALogin_passesTheApiKey(@TempDir Path directory) throws Exception {
-    KeyStore store = newCertificate(directory.resolve("localhost.p12"));
-    var keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-    keys.init(store, PASSWORD.toCharArray());
-    var trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-    trust.init(store);
-    SSLContext tls = SSLContext.getInstance("TLS");
-    tls.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
-
-    InetAddress loopback = InetAddress.getLoopbackAddress();
     List<String> requests = new CopyOnWriteArrayList<>();
-    HttpsServer api = HttpsServer.create(new InetSocketAddress(loopback, 0), 0);
-    api.setHttpsConfigurator(new HttpsConfigurator(tls));
-    api.createContext("/", exchange -> answer(exchange, requests));
-    api.start();
-    try (ServerSocket proxy = new ServerSocket(0, 0, loopback)) {
+    try (var api = SelfSignedServer.start(directory, exchange -> answer(exchange, requests));
+        ServerSocket proxy = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
       inBackground(
           () -> {
             while (true) {
               Socket client = proxy.accept();
-              inBackground(() -> tunnel(client, api.getAddress()));
+              inBackground(() -> tunnel(client, api.address()));
             }
           });
       OkHttpClient http =
           new OkHttpClient.Builder()
-              .sslSocketFactory(
-                  tls.getSocketFactory(), (X509TrustManager) trust.getTrustManagers()[0])
+              .sslSocketFactory(api.tls().getSocketFactory(), api.trust())
               .proxy(new Proxy(Proxy.Type.HTTP, proxy.getLocalSocketAddress()))
               .proxyAuthenticator(
                   (route, challenge) ->
@@ -98,23 +79,26 @@ class StripeHostTest extends StripeFixture {
               .httpClient(http);
       worker.register(charges(CHARGE, proxied));
       pay("pm_card_visa");
-    } finally {
-      api.stop(0);
     }
     assertThat(requests).containsExactly("GET Bearer sk_test_1", "POST Bearer sk_test_1");
     assertJob(CHARGE, SUCCEEDED, YES);
   }
 
-  private static KeyStore newCertificate(Path file) throws Exception {
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
-    command.addAll(List.of("-genkeypair", "-keyalg", "EC", "-dname", "CN=localhost"));
-    command.addAll(List.of("-ext", "san=dns:localhost"));
-    command.addAll(List.of("-keystore", file.toString(), "-storepass", PASSWORD));
-    Process keytool = new ProcessBuilder(command).redirectErrorStream(true).start();
-    String output = new String(keytool.getInputStream().readAllBytes(), ISO_8859_1);
-    assertThat(keytool.waitFor()).as(output).isZero();
-    return KeyStore.getInstance(file.toFile(), PASSWORD.toCharArray());
+  @Test
+  void log_tellsAnUntrustedCertificateFromARefusedConnection(@TempDir Path directory)
+      throws Exception {
+    try (CapturedLog log = CapturedLog.start()) {
+      try (var api = SelfSignedServer.start(directory, HttpExchange::close)) {
+        worker.register(
+            charges(CHARGE, account.url("https://localhost:" + api.address().getPort())));
+        pay("pm_card_visa");
+      }
+      assertThat(log.text()).contains("SSLHandshakeException").doesNotContain("ConnectException");
+
+      worker.advance(Duration.ofMinutes(30));
+
+      assertThat(log.text()).contains("java.net.ConnectException").doesNotContain("localhost");
+    }
   }
 
   private static void answer(HttpExchange exchange, List<String> requests) throws IOException {
