@@ -35,6 +35,17 @@ where (
   and durable.schedule.name = :name
 );
 
+-- FiringSql.FIND_JOB
+select durable.work.work_id
+from durable.work
+where (
+  durable.work.scope_key = :scope_key
+  and (durable.work.idempotency_key = any (array [:job_key::text]))
+  and durable.work.contract_name = :contract
+)
+order by durable.work.idempotency_key
+fetch next 1 rows only;
+
 -- FiringSql.LOCK[0]
 select
   case

@@ -154,7 +154,12 @@ public sealed interface Schedule permits DefaultSchedule {
    * that old and new versions of the application can overlap. Its job keys keep the former name. A
    * schedule can be renamed once.
    *
-   * @param name the name under which the schedule was created
+   * <p>If you pass this schedule's own {@linkplain #name() name}, nothing is renamed. Instead,
+   * {@link WorkQueue#schedule} may then move the stored schedule to another contract, even if it
+   * was renamed before. The move neither repeats nor drops a calendar period. Use this form only in
+   * the code that makes the move, because it replaces a schedule of any contract.
+   *
+   * @param name the name under which the schedule was created, or its own name for a move
    * @return a copy with this setting
    * @throws FenceException {@link Problem#INVALID_REQUEST} if the name is invalid; also if another
    *     former name was given
@@ -217,8 +222,8 @@ public sealed interface Schedule permits DefaultSchedule {
   Instant nextAfter(Instant after);
 
   /**
-   * {@return the name} It is unique in its scope, and has 1 to 160 characters from {@code A-Z a-z
-   * 0-9 . _ : -}.
+   * {@return the name} It is unique in its scope, across all contracts, and has 1 to 160 characters
+   * from {@code A-Z a-z 0-9 . _ : -}.
    */
   String name();
 

@@ -22,4 +22,8 @@ public record PlannedRun(Instant at, String label) {
   static PlannedRun of(Instant at) {
     return new PlannedRun(at, at.toString());
   }
+
+  String jobKey(Row schedule) {
+    return schedule.get(SCHEDULE.NAME) + "@" + label;
+  }
 }
