@@ -231,6 +231,20 @@ class EffectCommandsTest {
   }
 
   @Test
+  void retryOfANamedCanceledJob_warnsOfItsReplacementBeforeTheChange() {
+    createCanceledAndRejectedJobs();
+
+    for (String key : List.of("canceled", "both")) {
+      String retry = "retry " + key + " --include-canceled --include-rejected";
+      Shell.Result unconfirmed = change(retry);
+      assertThat(job(key).state()).isNotEqualTo(WorkState.READY);
+      assertThat(unconfirmed.err()).contains("If another job has replaced", "Not confirmed");
+
+      assertThat(change(retry + " --yes").out()).startsWith("1 changed");
+    }
+  }
+
+  @Test
   void list_showsAndFiltersByEffect() {
     run("paid", WorkExit.succeeded("ch_1"));
     run("declined", WorkExit.rejected("card"));
