@@ -34,7 +34,8 @@ public sealed interface StripeAccount extends StripeAdapters permits DefaultStri
    *
    * @param id the account's ID, which starts with {@code acct_}
    * @param apiKey a secret key, or a restricted key that can write PaymentIntents and refunds and
-   *     read charges and disputes. If it cannot read its account, the ID is not verified.
+   *     read charges and disputes. If it cannot read its account, the ID is not verified. The
+   *     {@code rkcs_test_} key of a Stripe CLI sandbox counts as a restricted key.
    * @return the account
    * @throws FenceException {@link Problem#INVALID_REQUEST} if the ID or key is malformed, or
    *     stripe-java is older than 30

@@ -21,9 +21,10 @@ record Sandbox(StripeClient client, StripeAccount account) {
   static Sandbox connect(Map<String, String> environment) {
     String key = environment.getOrDefault(KEY, "");
     String emulator = environment.get(EMULATOR);
-    if (!key.matches("[sr]k_test_[A-Za-z0-9]+")) {
+    if (!key.matches("(sk|rk|rkcs)_test_[A-Za-z0-9]+")) {
       throw new IllegalArgumentException(
-          KEY + " must be a test key, which starts with sk_test_ or rk_test_. Nothing was sent.");
+          KEY
+              + " must be a test key, which starts with sk_test_, rk_test_ or rkcs_test_. Nothing was sent.");
     } else if (emulator != null && !emulator.matches("http://(localhost|127\\.0\\.0\\.1):\\d+")) {
       throw new IllegalArgumentException(
           EMULATOR + " must have the form http://localhost:PORT. Nothing was sent.");

@@ -51,6 +51,7 @@ class SandboxTest {
       strings = {
         "sk_live_SECRET",
         "rk_live_SECRET",
+        "rkcs_live_SECRET",
         "sk_org_SECRET",
         "pk_test_SECRET",
         "SECRET",
@@ -79,7 +80,7 @@ class SandboxTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"sk_test_SECRET", "rk_test_SECRET"})
+  @ValueSource(strings = {"sk_test_SECRET", "rk_test_SECRET", "rkcs_test_SECRET"})
   void keyThatStripeRejects_isNotRevealed(String key) {
     assertFails(Map.of(Sandbox.KEY, key, Sandbox.EMULATOR, url), "HTTP status 401");
     assertThat(requests).hasValue(1);

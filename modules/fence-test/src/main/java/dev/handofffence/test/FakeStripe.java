@@ -131,7 +131,8 @@ public sealed interface FakeStripe extends AutoCloseable permits DefaultFakeStri
    *     its event.
    * @return the signed event
    * @throws IllegalArgumentException if the ID is unknown, or the current status is final. A
-   *     payment cannot fail after its success; use {@link #dispute}.
+   *     payment cannot fail after its success; use {@link #dispute}. A refund can still become
+   *     {@code failed} or {@code canceled}.
    */
   Event update(String id, String status);
 
