@@ -41,6 +41,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -256,9 +257,11 @@ class CallFailuresTest {
   @Test
   void swallowedSqlError_isAFailureThatAnOperatorCanRetry() {
     AtomicInteger divisor = new AtomicInteger();
+    List<Instant> calls = new CopyOnWriteArrayList<>();
     Handler handler =
         new Handler(
             (tx, work) -> {
+              calls.add(tx.fetchSingle("SELECT clock_timestamp()").get(0, Instant.class));
               try {
                 tx.fetch("SELECT 1 / ?", divisor.get());
               } catch (DataAccessException e) {
@@ -270,7 +273,7 @@ class CallFailuresTest {
     run(worker);
 
     assertThat(errors(work).get(0).stackTrace()).contains("division by zero");
-    assertThat(failingCalls(work).get(0).dueAt()).isAfter(errors(work).get(0).recordedAt());
+    assertThat(failingCalls(work).get(0).dueAt()).isAfter(calls.get(0).plusSeconds(1));
     assertThat(published).isNotEmpty();
     assertThat(operator.failingCallCounts())
         .extracting(
