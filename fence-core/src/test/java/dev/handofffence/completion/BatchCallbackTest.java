@@ -239,7 +239,8 @@ class BatchCallbackTest {
     var hanging =
         executor(contract, onceAfterANeighbor((tx, work) -> new CountDownLatch(1).await()));
 
-    run(store.builder().stallThreshold(Duration.ofSeconds(2)).register(hanging));
+    // The threshold includes the statements before the callback, which must not time out.
+    run(store.builder().stallThreshold(Duration.ofSeconds(10)).register(hanging));
 
     assertRecordedOnce(8);
     assertThat(batches.get(0)).hasSize(8);

@@ -9,11 +9,11 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Application;
 import dev.handofffence.fixture.Waits;
+import dev.handofffence.fixture.WorkerFixture;
 import dev.handofffence.worker.Worker;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -32,11 +32,12 @@ class AwaitedWorkerTest {
 
   @BeforeEach
   void startASend() {
-    // The worker finds that it has lost the lease when it next renews it.
-    var contract = Shop.contract(RECONCILE_BEFORE_RETRY).leaseDuration(Duration.ofSeconds(2));
+    var contract = Shop.contract(RECONCILE_BEFORE_RETRY);
     shop.deploy(contract);
     shop.reconciles = true;
     shop.enqueue(ORDER);
+    // The worker finds that it has lost the lease when it next renews it.
+    WorkerFixture.renewEarly(shop.store, shop.work(ORDER).workId());
     sender =
         shop.store
             .builder()
@@ -50,12 +51,7 @@ class AwaitedWorkerTest {
                     contract,
                     work -> work.handOff(tx -> true).thenSend(key -> WorkExit.succeeded(stall()))))
             .start();
-    // A slow machine may lose the first leases. The retry delay then has to pass.
-    while (!sending.isDone()) {
-      shop.store.database.execute(
-          "UPDATE durable.dispatch SET due_at = now() WHERE state = 'ready'");
-      sending.copy().completeOnTimeout(null, 1, TimeUnit.SECONDS).join();
-    }
+    WorkerFixture.until(sending::isDone);
     shop.store.database.execute("UPDATE durable.worker SET drain_requested_at = now()");
   }
 

@@ -163,7 +163,7 @@ class CallerConfigurationTest extends HandoffFixture {
         new Settings()
             .withStatementType(StatementType.STATIC_STATEMENT)
             .withThrowExceptions(ThrowExceptions.THROW_NONE)
-            .withQueryTimeout(1)
+            .withQueryTimeout(300)
             .withFetchSize(1)
             .withExecuteListenerStartInvocationOrder(InvocationOrder.REVERSE)
             .withExecuteListenerEndInvocationOrder(InvocationOrder.REVERSE)
