@@ -9,6 +9,7 @@ import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.LocalTime;
 import java.util.List;
 import org.jooq.DSLContext;
@@ -35,8 +36,8 @@ record Subscriptions(WorkQueue queue, OrderPayments.CardProvider provider) {
         .onCompletion((tx, work) -> saveInvoice(tx, work.key(), work.payload(), work.effect()));
   }
 
-  void subscribe(DSLContext tx, Renewal renewal, int day) {
-    queue.in(tx.configuration()).schedule(monthly(renewal, day));
+  void subscribe(DSLContext tx, Renewal renewal, int day, Instant start) {
+    queue.in(tx.configuration()).schedule(monthly(renewal, day, start));
     tx.execute("INSERT INTO subscription VALUES (?, true)", renewal.id());
   }
 
@@ -45,9 +46,10 @@ record Subscriptions(WorkQueue queue, OrderPayments.CardProvider provider) {
     tx.execute("UPDATE subscription SET active = false WHERE id = ?", id);
   }
 
-  Schedule monthly(Renewal renewal, int day) {
+  Schedule monthly(Renewal renewal, int day, Instant start) {
     return Schedule.monthly(
-        day, LocalTime.of(9, 0), "America/New_York", RENEW.request(renewal.id(), renewal));
+            day, LocalTime.of(9, 0), "America/New_York", RENEW.request(renewal.id(), renewal))
+        .startingAt(start);
   }
 
   boolean isActive(DSLContext tx, String id) {
@@ -77,8 +79,8 @@ record Subscriptions(WorkQueue queue, OrderPayments.CardProvider provider) {
         .isNotEmpty();
   }
 
-  void changeCard(DSLContext tx, Renewal renewal, int day) {
-    queue.in(tx.configuration()).schedule(monthly(renewal, day));
+  void changeCard(DSLContext tx, Renewal renewal, int day, Instant start) {
+    queue.in(tx.configuration()).schedule(monthly(renewal, day, start));
     if (!isActive(tx, renewal.id())) {
       throw new IllegalStateException("The subscription has ended"); // rolls back
     }

@@ -61,7 +61,8 @@ class SubscriptionsTest {
     operator = WorkOperator.of(database);
     billing = new Subscriptions(queue, this::charge);
     worker.register(billing.definition());
-    db.transaction(tx -> billing.subscribe(tx.dsl(), new Renewal(id, OLD_CARD, 900), day));
+    db.transaction(
+        tx -> billing.subscribe(tx.dsl(), new Renewal(id, OLD_CARD, 900), day, Instant.EPOCH));
     waitMonths(1);
     declinedKey = unpaid().get(0);
   }
@@ -168,7 +169,8 @@ class SubscriptionsTest {
   }
 
   private void changeCard(String card, long cents) {
-    db.transaction(tx -> billing.changeCard(tx.dsl(), new Renewal(id, card, cents), day));
+    db.transaction(
+        tx -> billing.changeCard(tx.dsl(), new Renewal(id, card, cents), day, Instant.EPOCH));
   }
 
   private List<String> unpaid() {
