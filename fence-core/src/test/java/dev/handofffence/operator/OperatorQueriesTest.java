@@ -159,7 +159,7 @@ class OperatorQueriesTest {
     fixture.store.database.execute(
         "ALTER TABLE durable.store DROP CONSTRAINT store_versions_check");
     fixture.store.database.execute(
-        "UPDATE durable.store SET schema_version = 1000, min_writer_version = 1000");
+        "UPDATE durable.store SET schema_version = schema_version + 1, min_writer_version = schema_version + 1");
     WorkOperator operator = fixture.operator();
 
     assertThat(

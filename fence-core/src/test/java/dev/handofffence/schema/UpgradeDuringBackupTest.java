@@ -62,6 +62,7 @@ class UpgradeDuringBackupTest {
     server.run("psql", "-c", "CREATE USER shop");
     server.run("createdb", "--owner=shop", "shop");
     WorkStore.of(owner).deploy();
+    Object nextVersion = query("SELECT schema_version + 1 FROM durable.store");
     Path pipe = directory.resolve("dump");
     assertThat(new ProcessBuilder("mkfifo", "-m", "666", pipe.toString()).start().waitFor())
         .isZero();
@@ -105,7 +106,7 @@ class UpgradeDuringBackupTest {
             query(
                 "SELECT indisvalid FROM pg_index WHERE indexrelid = 'durable.work_note_idx'::regclass"))
         .isEqualTo(true);
-    assertThat(query("SELECT schema_version FROM durable.store")).isEqualTo(2);
+    assertThat(query("SELECT schema_version FROM durable.store")).isEqualTo(nextVersion);
   }
 
   /** Enqueues until the shop closes, and returns the slowest time. Throws if an enqueue fails. */

@@ -36,6 +36,7 @@ class UpgradeTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   @AutoClose private final Store store = new Store();
+  private final int version = store.database.schemaVersion();
   private final WorkContract<String, String> contract =
       Store.testContract(ProviderSafety.MANUAL_RESOLUTION, Store.LONG_BACKOFF);
 
@@ -48,7 +49,8 @@ class UpgradeTest {
     worker(work -> WorkExit.succeeded("paid")).runOnce(1, TIMEOUT);
 
     assertThat(store.database.queryValue("SELECT schema_version FROM durable.store"))
-        .isEqualTo("2");
+        .asInt()
+        .isEqualTo(version + 1);
     assertThat(store.state(job)).isEqualTo("succeeded");
   }
 
@@ -93,10 +95,10 @@ class UpgradeTest {
   void migrationThatLocksOutALiveWorker_isRefused(boolean crashes) {
     try (Worker worker = worker(work -> WorkExit.succeeded("paid")).name("billing-7").start()) {
       await().atMost(TIMEOUT).until(() -> worker.health().isHealthy());
-      assertThat(store.operator().workers().list().get(0).schemaVersion()).isOne();
+      assertThat(store.operator().workers().list().get(0).schemaVersion()).isEqualTo(version);
 
       assertThatThrownBy(() -> NextRelease.deploy(store.database.owner(), COMPATIBLE, BREAKING))
-          .hasMessageContainingAll("billing-7 (schema version 1)", "Upgrade or stop");
+          .hasMessageContainingAll("billing-7 (schema version " + version + ")", "Upgrade or stop");
 
       UUID job = store.enqueue(contract);
       await().atMost(TIMEOUT).until(() -> store.state(job).equals("succeeded"));
@@ -108,7 +110,8 @@ class UpgradeTest {
 
     assertThatThrownBy(this::deployBreakingAndEnqueue).hasMessageContaining("DUR402");
     assertThat(store.database.queryValue("SELECT min_writer_version FROM durable.store"))
-        .isEqualTo("2");
+        .asInt()
+        .isEqualTo(version + 1);
   }
 
   private void deployBreakingAndEnqueue() {

@@ -159,7 +159,8 @@ class RotateEpochTest {
 
   @Test
   void newerSchema_isRejected() {
-    database.execute("UPDATE durable.store SET schema_version = 9, min_writer_version = 9");
+    database.execute(
+        "UPDATE durable.store SET schema_version = schema_version + 1, min_writer_version = schema_version + 1");
 
     assertThatThrownBy(this::rotate).hasMessageContaining("DUR402");
     assertThat(epochCount()).isEqualTo("1");
