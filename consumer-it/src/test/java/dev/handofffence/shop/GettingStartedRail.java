@@ -3,7 +3,9 @@ package dev.handofffence.shop;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.shop.GettingStartedPage.Result;
+import dev.handofffence.testing.FutureMigrations;
 import dev.handofffence.testing.PostgresServer;
+import dev.handofffence.testing.SourceFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -15,17 +17,23 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+import javax.sql.DataSource;
 import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs docs/getting-started.md, its test in docs/guides/testing.md, and docs/integrations/spring.md
  * with real Maven, Gradle, psql and curl against an empty PostgreSQL server. Only the ports differ
  * from those in the tutorials. Run with {@code mvn -b singlethreaded -Pgetting-started install}.
+ *
+ * <p>It also runs Flyway's Maven plugin with the settings in docs/operations/migrations.md.
  *
  * <p>The system properties {@code fence.rail.version} and {@code fence.rail.repository} locate the
  * installed library.
@@ -126,6 +134,56 @@ class GettingStartedRail {
 
       assertThat(run("mvn -B test", Map.of())).contains("Tests run: 2, Failures: 0, Errors: 0");
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"oldest", "newest"})
+  void flywayPlugin_createsAndUpgradesAStore(String version) throws Exception {
+    configureRepository();
+    Files.writeString(
+        folder.resolve("pom.xml"),
+        """
+        <project>
+          <modelVersion>4.0.0</modelVersion>
+          <groupId>shop</groupId><artifactId>migrations</artifactId><version>1</version>
+          %1$s
+          <dependencies>
+            <dependency><groupId>dev.handofffence</groupId><artifactId>fence-core</artifactId><version>${fence.version}</version></dependency>
+            <dependency><groupId>org.flywaydb</groupId><artifactId>flyway-database-postgresql</artifactId><version>%2$s</version></dependency>
+          </dependencies>
+          <build><plugins>
+            <plugin><groupId>org.flywaydb</groupId><artifactId>flyway-maven-plugin</artifactId><version>%2$s</version></plugin>
+          </plugins></build>
+        </project>
+        """
+            .formatted(
+                excerpt("migrations.md", "(?s)Maven plugin.*?```xml(?<xml>.*?)```", "xml"),
+                excerpt("setup.md", "Flyway \\| (?<oldest>\\S+) \\| (?<newest>\\S+)", version)));
+    try (PostgresServer server = PostgresServer.startDurable()) {
+      DataSource owner = server.superuser("postgres");
+      String migrate =
+          "mvn -B flyway:migrate -Dflyway.user=postgres '-Dflyway.url=%s'"
+              .formatted(server.jdbcUrl("postgres"));
+
+      run(migrate, Map.of());
+      FutureMigrations.insertRows(owner);
+      Path scripts = Files.createDirectories(folder.resolve("target/classes/durable/migration"));
+      for (Path script : SourceFiles.in(FutureMigrations.SCRIPTS, "")) {
+        Files.copy(script, scripts.resolve(script.getFileName()));
+      }
+      run(migrate, Map.of());
+
+      assertThat(FutureMigrations.areApplied(owner)).isTrue();
+      assertThat(
+              DSL.using(owner, SQLDialect.POSTGRES).fetch("table durable.durable_schema_history"))
+          .isNotEmpty();
+    }
+  }
+
+  private static String excerpt(String page, String pattern, String group) {
+    var matcher = Pattern.compile(pattern).matcher(readFile(Path.of("../docs/operations", page)));
+    assertThat(matcher.find()).as("%s contains %s", page, pattern).isTrue();
+    return matcher.group(group);
   }
 
   private static void awaitWhileRunning(Process process, Path output, Callable<Boolean> condition)

@@ -10,6 +10,7 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.test.TestWorker;
+import dev.handofffence.testing.FutureMigrations;
 import dev.handofffence.testing.PostgresServer;
 import dev.handofffence.testing.SourceFiles;
 import java.net.URL;
@@ -84,10 +85,24 @@ class LiquibaseTest {
     assertThat(WorkStore.of(dataSource).deploy().check()).isEmpty();
   }
 
+  @Test
+  void futureMigrations_upgradeAStore(@TempDir Path folder) throws Exception {
+    Path changelog = Files.writeString(folder.resolve("changelog.xml"), APPLICATION_CHANGELOG);
+    update(folder);
+    FutureMigrations.insertRows(dataSource);
+
+    Files.writeString(
+        changelog,
+        APPLICATION_CHANGELOG.replace("<changeSet", FutureMigrations.INCLUDE + "<changeSet"));
+    update(folder);
+
+    assertThat(FutureMigrations.areApplied(dataSource)).isTrue();
+  }
+
   private void update(Path folder) throws Exception {
     // Leaves out fence-codegen, which has a second copy of the migrations.
     URL library = WorkStore.class.getProtectionDomain().getCodeSource().getLocation();
-    URL[] resources = {folder.toUri().toURL(), library};
+    URL[] resources = {folder.toUri().toURL(), library, FutureMigrations.ROOT.toUri().toURL()};
     try (var classPath = new URLClassLoader(resources, ClassLoader.getPlatformClassLoader());
         Connection connection = dataSource.getConnection();
         var liquibase =

@@ -193,6 +193,7 @@ class PlainFlywayTest {
 
   private FluentConfiguration library(Map<String, String> settings) {
     return Flyway.configure()
+        .configuration(Map.of("flyway.postgresql.transactional.lock", "false"))
         .configuration(settings)
         .dataSource(dataSource)
         .locations(LIBRARY_MIGRATIONS);

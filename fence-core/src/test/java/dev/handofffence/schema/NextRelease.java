@@ -10,7 +10,7 @@ import javax.sql.DataSource;
 
 /** Deploys like a later release of the library, whose jar contains further migrations. */
 final class NextRelease {
-  /** Adds two columns and an index. */
+  /** Adds columns, fills one, validates a constraint and builds an index. */
   static final String COMPATIBLE = "/upgrade/";
 
   /** Raises {@code min_writer_version}. */

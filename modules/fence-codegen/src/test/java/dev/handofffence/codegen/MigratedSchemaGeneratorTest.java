@@ -3,6 +3,9 @@ package dev.handofffence.codegen;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.handofffence.testing.FutureMigrations;
+import dev.handofffence.testing.SourceFiles;
+import java.io.File;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -71,20 +74,8 @@ class MigratedSchemaGeneratorTest {
 
   @Test
   void types_coverTheApplicationSchemaAndThePublicSqlApiInAnyLocale() throws Exception {
-    Process build =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-Duser.language=tr", // the capital of i is not I
-                "-cp",
-                System.getProperty("java.class.path"),
-                Build.class.getName(),
-                module.toString())
-            .redirectErrorStream(true)
-            .start();
-    String output = new String(build.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    generateInAnotherJvm(System.getProperty("java.class.path"));
 
-    assertThat(build.waitFor()).as("%s", output).isZero();
     assertThat(generated.resolve("tables/Paid.java")).content().contains(" PAID ", "UUID> ID ");
     assertThat(generated.resolve("tables/records/PaidRecord.java")).content().contains("getId()");
     assertThat(generated.resolve("durable/tables/WorkStatus.java"))
@@ -95,6 +86,39 @@ class MigratedSchemaGeneratorTest {
     assertThat(generatedFileNames("durable/routines")).containsExactly("SetScope.java");
     assertThat(Files.readString(generated.resolve("durable/tables/WorkStatus.java")))
         .contains("TableField<WorkStatusRecord, WorkState> STATE");
+  }
+
+  @Test
+  @Tag("slow")
+  void futureMigrationsOfTheLibrary_areApplied(@TempDir Path release) throws Exception {
+    Path scripts = Files.createDirectories(release.resolve("dev/handofffence/codegen/migration"));
+    for (Path script : SourceFiles.in(FutureMigrations.SCRIPTS, "")) {
+      Files.copy(script, scripts.resolve(script.getFileName()));
+    }
+    Files.writeString(
+        migrations.resolve("V2__notes.sql"),
+        "CREATE VIEW notes AS SELECT note FROM durable.work; SELECT 'durable.work_note_idx'::regclass");
+
+    generateInAnotherJvm(System.getProperty("java.class.path") + File.pathSeparator + release);
+
+    assertThat(generatedFileNames("tables")).contains("Notes.java");
+  }
+
+  private void generateInAnotherJvm(String classPath) throws Exception {
+    Process build =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-Duser.language=tr", // the capital of i is not I
+                "-cp",
+                classPath,
+                Build.class.getName(),
+                module.toString())
+            .redirectErrorStream(true)
+            .start();
+    String output = new String(build.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+
+    assertThat(build.waitFor()).as("%s", output).isZero();
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.WorkQueue;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.testing.FutureMigrations;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,6 +51,7 @@ class MigrationOrderTest {
           + "org.springframework.boot.hibernate.autoconfigure.HibernateJpaAutoConfiguration";
 
   @TempDir Path directory;
+  private String futureChangeSets = "";
 
   /** Uses the queue before Spring has created any bean of a migration tool. */
   @EnableAutoConfiguration
@@ -125,6 +127,18 @@ class MigrationOrderTest {
     }
   }
 
+  @Tag("slow")
+  @ParameterizedTest
+  @EnumSource(names = {"CHECK_LIQUIBASE", "CHECK_FLYWAY", "DEPLOY_FLYWAY"})
+  void futureMigrations_areApplied(Setup setup) throws Exception {
+    futureChangeSets = FutureMigrations.INCLUDE;
+
+    try (var context =
+        FutureMigrations.onClassPath(() -> start(setup, StarterPosition.LAST, Application.class))) {
+      assertThat(FutureMigrations.areApplied(context.getBean(DataSource.class))).isTrue();
+    }
+  }
+
   private ConfigurableApplicationContext start(
       Setup setup, StarterPosition position, Class<?>... beans) throws IOException {
     List<String> settings = new ArrayList<>(settingsOf(setup));
@@ -144,9 +158,12 @@ class MigrationOrderTest {
   private List<String> settingsOf(Setup setup) throws IOException {
     Path script = Files.writeString(directory.resolve("V1__jobs.sql"), MIGRATION);
     return switch (setup) {
-      case CHECK_LIQUIBASE -> liquibase(includeOfTheGuide());
+      case CHECK_LIQUIBASE -> liquibase(includeOfTheGuide() + futureChangeSets);
       case DEPLOY_LIQUIBASE -> liquibase("");
-      case CHECK_FLYWAY -> List.of("--spring.flyway.locations=classpath:durable/migration");
+      case CHECK_FLYWAY ->
+          List.of(
+              "--spring.flyway.locations=classpath:durable/migration",
+              "--spring.flyway.postgresql.transactional-lock=false");
       case DEPLOY_FLYWAY -> List.of("--spring.flyway.locations=filesystem:" + directory);
       case DEPLOY_DEFERRED_SCRIPT ->
           List.of(

@@ -21,9 +21,10 @@ class PlainFlywayTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"check", "deploy"})
-  void storeMigratedWithFlywayDefaults_runsJobs(String mode) {
+  void storeWithFlywaysDefaultHistoryTable_runsJobs(String mode) {
     TestDatabase database = TestDatabase.empty();
     Flyway.configure()
+        .configuration(Map.of("flyway.postgresql.transactional.lock", "false"))
         .dataSource(
             PostgresServer.shared()
                 .dataSource(database.name(), database.username(), TestDatabase.PASSWORD))

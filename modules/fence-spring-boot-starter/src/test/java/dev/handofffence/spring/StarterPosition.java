@@ -16,7 +16,7 @@ enum StarterPosition {
     Comparator<URL> starterLast =
         Comparator.comparing(url -> url.getPath().contains("fence-spring-boot-starter"));
     Comparator<URL> order = this == LAST ? starterLast : starterLast.reversed();
-    return new ClassLoader(StarterPosition.class.getClassLoader()) {
+    return new ClassLoader(Thread.currentThread().getContextClassLoader()) {
       @Override
       public Enumeration<URL> getResources(String name) throws IOException {
         List<URL> resources = Collections.list(super.getResources(name));
