@@ -1,6 +1,10 @@
 import org.jspecify.annotations.NullMarked;
 
-/** A PostgreSQL job queue for payments and other calls that you cannot undo. */
+/**
+ * A PostgreSQL job queue for payments and other calls that you cannot undo.
+ *
+ * <p>The package {@link dev.handofffence} says which interfaces applications may implement.
+ */
 @NullMarked
 module dev.handofffence {
   requires transitive java.sql;

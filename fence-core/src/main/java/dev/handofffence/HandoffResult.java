@@ -2,7 +2,7 @@ package dev.handofffence;
 
 /**
  * The decision of a {@link HandoffFence}. It is provisional until the transaction commits and
- * applies only to the current attempt. Applications should not implement this interface.
+ * applies only to the current attempt.
  */
 public interface HandoffResult {
 

@@ -10,7 +10,7 @@ import java.util.UUID;
  * no payload, result, description, label or exception message.
  *
  * <p>Immutable, and compared by value. {@code toString()} omits the values that may contain
- * personal data. Methods may be added to this interface in any release.
+ * personal data.
  */
 @Provisional
 public interface AuditEntry {
@@ -60,8 +60,7 @@ public interface AuditEntry {
   /**
    * The job that an entry concerns.
    *
-   * <p>Immutable, and compared by value. {@code toString()} omits the keys. Methods may be added to
-   * this interface in any release.
+   * <p>Immutable, and compared by value. {@code toString()} omits the keys.
    */
   @Provisional
   interface Job {

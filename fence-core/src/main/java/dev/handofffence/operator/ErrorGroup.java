@@ -9,7 +9,7 @@ import java.util.UUID;
  * A summary of one contract's attempts that failed for the same reason, as listed in {@link
  * WorkStatistics}. Contains no exception messages.
  *
- * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
+ * <p>Immutable, and compared by value.
  */
 @Provisional
 public interface ErrorGroup {

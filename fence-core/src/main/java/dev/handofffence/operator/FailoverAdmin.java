@@ -8,7 +8,7 @@ import java.util.Optional;
 
 /**
  * Reviews failovers and restores. Created by {@link WorkOperator#failovers}, whose settings and
- * errors apply. Thread-safe. Methods may be added in any release.
+ * errors apply. Thread-safe.
  */
 @Provisional
 public interface FailoverAdmin {

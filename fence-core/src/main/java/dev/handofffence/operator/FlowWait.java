@@ -7,7 +7,7 @@ import java.util.Optional;
 /**
  * Why flow control prevents jobs from being claimed.
  *
- * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
+ * <p>Immutable, and compared by value.
  */
 @Provisional
 public interface FlowWait {

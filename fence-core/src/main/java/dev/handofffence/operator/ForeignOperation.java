@@ -12,7 +12,7 @@ import java.util.UUID;
  * later, the evidence counts for it, whether or not it was acknowledged.
  *
  * <p>Immutable, and compared by value. {@code toString()} omits the values that may identify a
- * customer. Methods may be added to this interface in any release.
+ * customer.
  */
 @Provisional
 public interface ForeignOperation {

@@ -6,7 +6,7 @@ import java.time.Instant;
 /**
  * A call of a job's reconciler.
  *
- * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
+ * <p>Immutable, and compared by value.
  */
 @Provisional
 public interface LookupView {

@@ -8,7 +8,7 @@ import java.util.Optional;
  * What one source has reported about a job's requests (protocol section 5). Reports can arrive out
  * of order and contradict each other, so only {@link WorkView#effect} says what follows from them.
  *
- * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
+ * <p>Immutable, and compared by value.
  */
 @Provisional
 public interface OutcomeView {

@@ -7,7 +7,7 @@ import java.util.Optional;
 /**
  * A permit: the record that an attempt may call the provider. Times use the database clock.
  *
- * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
+ * <p>Immutable, and compared by value.
  */
 @Provisional
 public interface PermitView {

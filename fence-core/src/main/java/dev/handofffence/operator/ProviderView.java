@@ -8,7 +8,7 @@ import java.util.Optional;
 /**
  * A snapshot of a provider's flow control state, either for all scopes together or for one scope.
  *
- * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
+ * <p>Immutable, and compared by value.
  */
 @Provisional
 public interface ProviderView {

@@ -6,7 +6,7 @@ import java.util.List;
 
 /**
  * Lists, runs, pauses and deletes schedules. Created by {@link WorkOperator#schedules}, whose
- * settings and errors apply. Thread-safe. Methods may be added in any release.
+ * settings and errors apply. Thread-safe.
  */
 @Provisional
 public interface ScheduleAdmin {

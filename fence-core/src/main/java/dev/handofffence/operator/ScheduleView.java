@@ -10,7 +10,7 @@ import java.util.UUID;
  * A snapshot of a schedule.
  *
  * <p>Immutable, and compared by value. {@code toString()} omits the scope and name, which may
- * identify a customer. Methods may be added to this interface in any release.
+ * identify a customer.
  */
 @Provisional
 public interface ScheduleView {
@@ -88,7 +88,7 @@ public interface ScheduleView {
   /**
    * The number of schedules with one contract and status.
    *
-   * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
+   * <p>Immutable, and compared by value.
    */
   @Provisional
   interface Count {

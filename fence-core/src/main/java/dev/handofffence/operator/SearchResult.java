@@ -9,7 +9,7 @@ import java.util.UUID;
 /**
  * One part of a {@linkplain WorkOperator#search search}.
  *
- * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
+ * <p>Immutable, and compared by value.
  */
 @Provisional
 public interface SearchResult {

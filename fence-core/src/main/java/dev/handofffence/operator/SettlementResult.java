@@ -8,7 +8,7 @@ import java.util.UUID;
  * that an earlier run has recorded or an operator has acknowledged.
  *
  * <p>Immutable, and compared by value. {@code toString()} gives the sizes of the lists instead of
- * their content. Methods may be added to this interface in any release.
+ * their content.
  */
 public interface SettlementResult {
   /** {@return the number of lines in the report} */
@@ -47,7 +47,7 @@ public interface SettlementResult {
    * A job about which the report and the store disagree.
    *
    * <p>Immutable, and compared by value. {@code toString()} omits the values that may identify a
-   * customer. Methods may be added to this interface in any release.
+   * customer.
    */
   interface Job {
     /** {@return the scope} */

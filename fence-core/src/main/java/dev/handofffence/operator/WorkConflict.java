@@ -7,8 +7,7 @@ import java.util.Optional;
 /**
  * An outcome that contradicts what the store has recorded for the job (protocol section 5).
  *
- * <p>Immutable, and compared by value. {@code toString()} omits the reference and result. Methods
- * may be added to this interface in any release.
+ * <p>Immutable, and compared by value. {@code toString()} omits the reference and result.
  */
 @Provisional
 public interface WorkConflict {

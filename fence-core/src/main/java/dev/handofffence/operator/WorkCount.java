@@ -9,7 +9,7 @@ import java.util.Optional;
 /**
  * The number of jobs with the same contract, status, code, effect and need for attention.
  *
- * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
+ * <p>Immutable, and compared by value.
  */
 @Provisional
 public interface WorkCount {

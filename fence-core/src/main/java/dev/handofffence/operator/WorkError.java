@@ -8,8 +8,7 @@ import java.time.Instant;
  * the application has configured an {@link dev.handofffence.ErrorRedactor}, messages are redacted
  * before they are stored.
  *
- * <p>Immutable, and compared by value. {@code toString()} omits application data. Methods may be
- * added to this interface in any release.
+ * <p>Immutable, and compared by value. {@code toString()} omits application data.
  */
 @Provisional
 public interface WorkError {

@@ -9,7 +9,7 @@ import java.util.Optional;
  * outcome or a conflict.
  *
  * <p>Immutable, and compared by value. {@code toString()} omits the actor and reason, which may
- * contain personal data. Methods may be added to this interface in any release.
+ * contain personal data.
  */
 @Provisional
 public interface WorkHistoryEntry {

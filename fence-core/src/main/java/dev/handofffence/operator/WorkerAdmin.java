@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Lists, drains and disconnects workers. Created by {@link WorkerAdmin#list}, whose settings and
- * errors apply. Thread-safe. Methods may be added in any release.
+ * Lists, drains and disconnects workers. Created by {@link WorkOperator#workers}, whose settings
+ * and errors apply. Thread-safe.
  */
 @Provisional
 public interface WorkerAdmin {

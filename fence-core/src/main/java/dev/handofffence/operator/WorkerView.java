@@ -10,7 +10,7 @@ import java.util.UUID;
 /**
  * A snapshot of a registered worker. Times use the database clock.
  *
- * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
+ * <p>Immutable, and compared by value.
  */
 @Provisional
 public interface WorkerView {

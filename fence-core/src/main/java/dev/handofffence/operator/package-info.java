@@ -4,6 +4,8 @@
  *
  * <p>The commands on jobs and the check of settlement reports are stable. Most other types are
  * {@link dev.handofffence.Provisional}, so a minor release may change them.
+ *
+ * <p>The package {@link dev.handofffence} says which interfaces applications may implement.
  */
 @NullMarked
 package dev.handofffence.operator;

@@ -3,7 +3,7 @@ package dev.handofffence.store;
 /**
  * The result of one call to {@link WorkStore#purge}.
  *
- * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
+ * <p>Immutable, and compared by value.
  */
 public interface RetentionResult {
   /** {@return the number of jobs and keys that were considered for removal} */

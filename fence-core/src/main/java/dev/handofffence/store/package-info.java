@@ -1,4 +1,8 @@
-/** Store administration. The entry point is {@link dev.handofffence.store.WorkStore}. */
+/**
+ * Store administration. The entry point is {@link dev.handofffence.store.WorkStore}.
+ *
+ * <p>The package {@link dev.handofffence} says which interfaces applications may implement.
+ */
 @NullMarked
 package dev.handofffence.store;
 

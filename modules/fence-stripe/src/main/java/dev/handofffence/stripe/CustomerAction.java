@@ -6,7 +6,7 @@ import java.util.Map;
  * A PaymentIntent that waits for the customer. Retrieve it from Stripe for its current status and
  * its client secret.
  *
- * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
+ * <p>Immutable, and compared by value.
  */
 public interface CustomerAction {
   /** {@return the scope of the job} */

@@ -178,7 +178,7 @@ public sealed interface FakeStripe extends AutoCloseable permits DefaultFakeStri
   /**
    * A payment or refund.
    *
-   * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
+   * <p>Immutable, and compared by value.
    */
   interface Created {
     /** {@return Stripe's ID} */
@@ -197,7 +197,7 @@ public sealed interface FakeStripe extends AutoCloseable permits DefaultFakeStri
   /**
    * A webhook delivery.
    *
-   * <p>Immutable, and compared by value. Methods may be added to this interface in any release.
+   * <p>Immutable, and compared by value.
    */
   interface Event {
     /** {@return the request body, in JSON} */
