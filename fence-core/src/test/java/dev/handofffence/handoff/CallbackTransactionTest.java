@@ -9,8 +9,12 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
+import dev.handofffence.fixture.CallerSession;
+import dev.handofffence.fixture.Pool;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.worker.Worker;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -88,6 +92,29 @@ class CallbackTransactionTest {
         });
 
     assertThat(notes()).isEmpty();
+  }
+
+  /** The end of a savepoint that no longer exists would abort the next borrower's transaction. */
+  @Test
+  void nestedTransactionThatOutlivesItsConnection_sparesTheNextBorrower() throws SQLException {
+    try (Pool pool = Pool.open(Pool.Kind.HIKARI, store.database, 1)) {
+      db = DSL.using(pool.source(), SQLDialect.POSTGRES);
+      List<CallerSession> borrowers = new CopyOnWriteArrayList<>();
+
+      run(
+          Callback.AUTHORIZE_IN,
+          tx ->
+              tx.transaction(
+                  nested -> {
+                    tx.connection(Connection::close); // as a JTA timeout does
+                    borrowers.add(CallerSession.open(pool.source()));
+                    borrowers.get(0).execute("SELECT 1");
+                  }));
+
+      try (CallerSession next = borrowers.get(0)) {
+        assertThat(next.queryValue("SELECT 'usable'")).isEqualTo("usable");
+      }
+    }
   }
 
   /** JDBC code can roll back and write again without asking {@code tx} for the connection. */

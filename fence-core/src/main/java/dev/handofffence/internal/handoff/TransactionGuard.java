@@ -1,9 +1,7 @@
 package dev.handofffence.internal.handoff;
 
 import dev.handofffence.CancellationToken;
-import dev.handofffence.internal.jdbc.StoreConnection;
 import dev.handofffence.internal.thread.Threads;
-import java.sql.Connection;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +17,7 @@ final class TransactionGuard implements AutoCloseable {
 
   private final CountDownLatch ended = new CountDownLatch(1);
   private final CancellationToken.Registration registration;
-  private volatile @Nullable Connection connection;
+  private volatile @Nullable BorrowedConnection connection;
 
   TransactionGuard(CancellationToken token) {
     registration = token.onCancel(() -> Threads.QUERY_CANCELER.execute(this::abortUnlessEnded));
@@ -27,13 +25,13 @@ final class TransactionGuard implements AutoCloseable {
 
   /** Remembers the transaction's connection, and returns the argument. */
   BorrowedConnection watch(BorrowedConnection transaction) {
-    connection = transaction.session().connection();
+    connection = transaction;
     return transaction;
   }
 
   private void abortUnlessEnded() {
     if (!Threads.await(ended, GRACE_PERIOD) && connection != null) {
-      StoreConnection.abortUnlessReleased(connection);
+      connection.discard();
     }
   }
 

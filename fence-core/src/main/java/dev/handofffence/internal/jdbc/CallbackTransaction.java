@@ -122,6 +122,7 @@ public final class CallbackTransaction implements AutoCloseable {
     private void end(TransactionContext context, boolean rollsBack) {
       // jOOQ also rolls back if begin() has failed.
       if (context.transaction() instanceof Nested nested) {
+        requireUsable(); // after a JTA timeout, another borrower may have the driver's connection
         try {
           if (rollsBack) {
             driver.rollback(nested.savepoint);

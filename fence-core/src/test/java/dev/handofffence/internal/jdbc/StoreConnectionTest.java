@@ -7,7 +7,6 @@ import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Network;
 import java.net.Socket;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -71,22 +70,6 @@ class StoreConnectionTest {
       assertThatThrownBy(connection::close).isInstanceOf(OutOfMemoryError.class);
 
       assertThat(locked).isCompletedWithValueMatching(Socket::isClosed);
-    }
-  }
-
-  @Test
-  void connectionThatItsPoolHasLentOutAgain_isNotAborted() throws SQLException {
-    try (DurableDatabase database = DurableDatabase.create();
-        HikariDataSource pool = new HikariDataSource()) {
-      pool.setDataSource(database.runtime());
-      pool.setMaximumPoolSize(1);
-      Connection released = pool.getConnection();
-      released.close();
-
-      try (Connection next = pool.getConnection()) {
-        StoreConnection.abortUnlessReleased(released);
-        assertThat(next.isValid(0)).isTrue();
-      }
     }
   }
 
