@@ -1,5 +1,6 @@
 package shop;
 
+import dev.handofffence.CancellationToken;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.Work;
 import dev.handofffence.WorkCompletionHandler;
@@ -8,7 +9,10 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
+import jakarta.inject.Inject;
 import jakarta.inject.Singleton;
+import jakarta.transaction.SystemException;
+import jakarta.transaction.TransactionManager;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +32,10 @@ class ChargeCard implements WorkExecutor<String, String>, WorkCompletionHandler<
 
   final Map<String, Predicate<DSLContext>> handoffs = new ConcurrentHashMap<>();
   final Map<String, Consumer<DSLContext>> completions = new ConcurrentHashMap<>();
+  final Map<String, Integer> jtaTimeoutSeconds = new ConcurrentHashMap<>();
+  final Map<String, CancellationToken> cancellations = new ConcurrentHashMap<>();
+
+  @Inject TransactionManager manager;
 
   /** The provider's ledger: one purchase ID for each call. */
   final List<String> charged = new CopyOnWriteArrayList<>();
@@ -37,7 +45,9 @@ class ChargeCard implements WorkExecutor<String, String>, WorkCompletionHandler<
   }
 
   @Override
-  public WorkExit<String> execute(WorkContext<String, String> work) {
+  public WorkExit<String> execute(WorkContext<String, String> work) throws SystemException {
+    cancellations.put(work.payload(), work.cancellation());
+    manager.setTransactionTimeout(jtaTimeoutSeconds.getOrDefault(work.payload(), 0)); // 0: default
     return work.handOff(handoffs.getOrDefault(work.payload(), tx -> true)::test)
         .thenSend(
             key -> {

@@ -3,6 +3,8 @@ package shop;
 import dev.handofffence.testing.PostgresServer;
 import io.quarkus.test.common.QuarkusTestResourceLifecycleManager;
 import java.util.Map;
+import javax.sql.DataSource;
+import org.eclipse.microprofile.config.ConfigProvider;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /** Gives the application an empty database. */
@@ -21,5 +23,18 @@ public final class Database implements QuarkusTestResourceLifecycleManager {
   @Override
   public void stop() {
     PostgresServer.shared().close();
+  }
+
+  /** Connects to the application's database without its pool and without JTA. */
+  static DataSource unpooled() {
+    PGSimpleDataSource plain = new PGSimpleDataSource();
+    plain.setUrl(setting("jdbc.url"));
+    plain.setUser(setting("username"));
+    plain.setPassword(setting("password"));
+    return plain;
+  }
+
+  private static String setting(String name) {
+    return ConfigProvider.getConfig().getValue("quarkus.datasource." + name, String.class);
   }
 }

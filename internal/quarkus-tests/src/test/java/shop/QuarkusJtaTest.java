@@ -42,12 +42,10 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import org.awaitility.Awaitility;
-import org.eclipse.microprofile.config.ConfigProvider;
 import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.Test;
-import org.postgresql.ds.PGSimpleDataSource;
 
 /** Tests that Hibernate and the library share one transaction on Quarkus. */
 @QuarkusTest
@@ -275,7 +273,7 @@ class QuarkusJtaTest {
 
   @Test
   void dataSourceThatIgnoresJta_isRejected() {
-    DataSource plain = withoutJta();
+    DataSource plain = Database.unpooled();
     JtaTransactions runner = JtaTransactions.of(manager, DSL.using(plain, SQLDialect.POSTGRES));
 
     assertThatThrownBy(() -> runner.inNewTransaction(tx -> calls.incrementAndGet()))
@@ -346,7 +344,7 @@ class QuarkusJtaTest {
   @Test
   void inWithAnotherTransaction_warnsOncePerContract() {
     DSLContext db = DSL.using(dataSource, SQLDialect.POSTGRES);
-    DSLContext plain = DSL.using(withoutJta(), SQLDialect.POSTGRES);
+    DSLContext plain = DSL.using(Database.unpooled(), SQLDialect.POSTGRES);
     List<Handoff.Transaction> mistakes =
         List.of(
             fence -> db.transaction(fence::execute),
@@ -387,14 +385,6 @@ class QuarkusJtaTest {
             assertThat(queue.find(contract, key).orElseThrow().code()).contains("denied");
           }
         });
-  }
-
-  private static DataSource withoutJta() {
-    PGSimpleDataSource plain = new PGSimpleDataSource();
-    plain.setUrl(setting("jdbc.url"));
-    plain.setUser(setting("username"));
-    plain.setPassword(setting("password"));
-    return plain;
   }
 
   private static String logOfAWorkerOn(WorkQueue queue) {
@@ -481,9 +471,5 @@ class QuarkusJtaTest {
     if (calls.incrementAndGet() == 1) {
       tx.execute("select pg_terminate_backend(pg_backend_pid())");
     }
-  }
-
-  private static String setting(String name) {
-    return ConfigProvider.getConfig().getValue("quarkus.datasource." + name, String.class);
   }
 }
