@@ -25,7 +25,13 @@ import dev.handofffence.tenants.TenantShop;
 import dev.handofffence.test.FakeProvider;
 import dev.handofffence.test.FakeStripe;
 import dev.handofffence.test.TestWorker;
+import dev.handofffence.testing.PostgresServer;
 import dev.handofffence.worker.Worker;
+import io.agroal.api.AgroalDataSource;
+import io.agroal.api.configuration.supplier.AgroalDataSourceConfigurationSupplier;
+import io.agroal.api.exceptionsorter.PostgreSQLExceptionSorter;
+import io.agroal.api.security.NamePrincipal;
+import io.agroal.api.security.SimplePassword;
 import jakarta.persistence.EntityManager;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -335,6 +341,30 @@ class TenantConnectionsTest {
 
       assertThat(tables.rows("note", "kind")).isEmpty();
       tables.assertNoSettingOnThePool();
+    }
+  }
+
+  @Test
+  void failedReset_returnsItsPlaceToAgroal() throws Exception {
+    TestDatabase database = TestDatabase.empty();
+    var settings = new AgroalDataSourceConfigurationSupplier();
+    settings
+        .connectionPoolConfiguration()
+        .exceptionSorter(new PostgreSQLExceptionSorter())
+        .maxSize(1)
+        .acquisitionTimeout(Duration.ofMinutes(1))
+        .connectionFactoryConfiguration()
+        .jdbcUrl(PostgresServer.shared().jdbcUrl(database.name()))
+        .principal(new NamePrincipal(database.username()))
+        .credential(new SimplePassword(TestDatabase.PASSWORD));
+    try (var pool = AgroalDataSource.from(settings)) {
+      var jdbc = new JdbcTemplate(new TenantDataSource(pool, TenantSetting.SCHEMA));
+      CurrentTenant.NAME.set("red");
+
+      assertThatThrownBy(() -> jdbc.execute("begin; select 1 / 0")).hasStackTraceContaining("zero");
+
+      assertThat(new JdbcTemplate(pool).queryForObject("show search_path", String.class))
+          .doesNotContain("red");
     }
   }
 

@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
+import org.postgresql.jdbc.PgConnection;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 
@@ -43,7 +44,10 @@ public class TenantDataSource extends DelegatingDataSource {
       statement.execute((connection.getAutoCommit() ? "SET " : "ROLLBACK; SET ") + assignment);
     } catch (SQLException e) {
       try (connection) {
-        connection.abort(Runnable::run); // nobody may reuse it
+        if (!connection.isClosed()) {
+          // Nobody may reuse it. Call the driver, because some pools lose an aborted wrapper.
+          connection.unwrap(PgConnection.class).abort(Runnable::run);
+        }
         throw e;
       }
     }
