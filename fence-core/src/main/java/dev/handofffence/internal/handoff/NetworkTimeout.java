@@ -1,6 +1,7 @@
 package dev.handofffence.internal.handoff;
 
 import dev.handofffence.internal.jdbc.SqlFunction;
+import dev.handofffence.internal.sql.ConnectionHandle;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -21,12 +22,14 @@ final class NetworkTimeout {
   /** Executes statements within the remaining time. */
   <T> T execute(Connection connection, SqlFunction<T> statements) throws SQLException {
     int originalTimeout = connection.getNetworkTimeout();
-    connection.setNetworkTimeout(Runnable::run, remainingMillis());
+    // A JTA timeout can close the wrapper, and some pools would then keep the short timeout.
+    Connection driver = ConnectionHandle.driverOf(connection);
+    driver.setNetworkTimeout(Runnable::run, remainingMillis());
     try {
       return ignoringInterrupt(connection, statements);
     } finally {
-      if (!connection.isClosed()) {
-        connection.setNetworkTimeout(Runnable::run, originalTimeout);
+      if (!driver.isClosed()) {
+        driver.setNetworkTimeout(Runnable::run, originalTimeout);
       }
     }
   }
