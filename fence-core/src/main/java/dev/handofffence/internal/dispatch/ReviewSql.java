@@ -148,15 +148,8 @@ final class ReviewSql {
     Table<?> all = visited.as("every");
     Field<Integer> share =
         field(select(inline(POOL_SIZE).div(greatest(max(column(all, STEP)), inline(1)))).from(all));
-    Condition isOfScope =
-        JOB.CONTRACT_KEY
-            .eq(column(group, JOB.CONTRACT_KEY))
-            .and(JOB.SCOPE_KEY.eq(column(group, JOB.SCOPE_KEY)));
     Table<?> jobs =
-        (isReady
-                ? readyJobs(group, isOfScope, share)
-                : jobs(group, state.and(isOfScope)).limit(share))
-            .asTable("jobs");
+        (isReady ? readyJobs(group, share) : suspendedJobs(group, share)).asTable("jobs");
     return Statement.ofRows(
         withRecursive(visited)
             .select(step, column(group, JOB.FAILOVER_NO))
@@ -165,10 +158,10 @@ final class ReviewSql {
             .where(step.gt(inline(0))));
   }
 
-  private static Select<?> readyJobs(Table<?> group, Condition isOfScope, Field<Integer> share) {
+  private static Select<?> readyJobs(Table<?> group, Field<Integer> share) {
     Condition isDeferredGroup = column(group, JOB.DEFERRED_UNTIL).eq(LAST);
     Condition isDeferred = JOB.DEFERRED_UNTIL.gt(ClaimSql.NOT_DEFERRED);
-    Condition isDue = JOB.DEFERRED_UNTIL.eq(ClaimSql.NOT_DEFERRED).and(isOfScope);
+    Condition isDue = JOB.DEFERRED_UNTIL.eq(ClaimSql.NOT_DEFERRED).and(isOfScope(JOB, group));
     return jobs(group, IS_READY.and(isDue).andNot(isDeferredGroup))
         .orderBy(JOB.RANK, JOB.DUE_AT)
         .limit(share)
@@ -176,6 +169,28 @@ final class ReviewSql {
             jobs(group, IS_READY.and(isDeferred).and(isDeferredGroup))
                 .orderBy(JOB.DEFERRED_UNTIL)
                 .limit(share));
+  }
+
+  /**
+   * Reads the index from the start of the group, and then drops the jobs of later groups. With an
+   * equality on the scope, the planner could scan the whole scope through the primary key.
+   */
+  private static Select<?> suspendedJobs(Table<?> group, Field<Integer> share) {
+    Condition isFromGroup =
+        row(JOB.CONTRACT_KEY, JOB.SCOPE_KEY)
+            .ge(column(group, JOB.CONTRACT_KEY), column(group, JOB.SCOPE_KEY));
+    Table<?> candidates =
+        jobs(group, IS_SUSPENDED_OR_BLOCKED.and(isFromGroup))
+            .orderBy(JOB.CONTRACT_KEY, JOB.SCOPE_KEY)
+            .limit(share)
+            .asTable("candidates");
+    return select(candidates.fields()).from(candidates).where(isOfScope(candidates, group));
+  }
+
+  private static Condition isOfScope(Table<?> jobs, Table<?> group) {
+    return column(jobs, JOB.CONTRACT_KEY)
+        .eq(column(group, JOB.CONTRACT_KEY))
+        .and(column(jobs, JOB.SCOPE_KEY).eq(column(group, JOB.SCOPE_KEY)));
   }
 
   private static SelectConditionStep<Record3<Long, Long, UUID>> jobs(

@@ -5,9 +5,11 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.fixture.WorkRows;
 import dev.handofffence.internal.claim.ContractTable;
 import dev.handofffence.internal.claim.HandoffLocks;
 import dev.handofffence.internal.claim.NextState;
@@ -263,6 +265,22 @@ class OverdueTest {
     worker.finish(worker.claim(work), Exit.UNKNOWN);
 
     assertThat(store.dispatch(work, "reconcile_at - due_at")).isEqualTo(delay);
+  }
+
+  @Test
+  void suspendedJobsOfSeveralScopesAndContracts_areEachFoundOnceAfterAFailover()
+      throws SQLException {
+    for (String name : List.of("charge", "refund")) {
+      WorkRows.of(
+              store.database,
+              WorkContract.of(name, String.class, String.class, ProviderSafety.IDEMPOTENT))
+          .inScopes("'tenant-' || mod(n, 3)")
+          .write(7);
+    }
+    store.database.executeWithoutTriggers(
+        "UPDATE durable.dispatch SET state = 'suspended', reason = 'scope_disabled', failover_no = failover_no - 1");
+
+    assertThat(overdue()).hasSize(14).doesNotHaveDuplicates();
   }
 
   private void loseLease(UUID work) throws SQLException {
