@@ -280,7 +280,9 @@ class OverdueTest {
     store.database.executeWithoutTriggers(
         "UPDATE durable.dispatch SET state = 'suspended', reason = 'scope_disabled', failover_no = failover_no - 1");
 
-    assertThat(overdue()).hasSize(14).doesNotHaveDuplicates();
+    List<JobKey> jobs = new ReviewBacklog(identityOf(store)).next(dispatcher, 100);
+
+    assertThat(jobs).hasSize(14).doesNotHaveDuplicates();
   }
 
   private void loseLease(UUID work) throws SQLException {
