@@ -48,7 +48,9 @@ final class StoppedWorkerMain {
     if (System.in.read() != -1) {
       worker.drain(Duration.ZERO); // stops claiming, but cancels no attempt
       resumed.complete(null);
-      worker.drain(Duration.ofMinutes(5));
+      if (!worker.drain(Duration.ofMinutes(5))) {
+        Runtime.getRuntime().halt(1);
+      }
     }
     Runtime.getRuntime().halt(0);
   }

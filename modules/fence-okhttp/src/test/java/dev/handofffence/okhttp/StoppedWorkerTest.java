@@ -36,6 +36,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 @DisabledOnOs(OS.WINDOWS)
 class StoppedWorkerTest {
 
+  private static final Path LOG = Path.of("target", "stopped-worker.log");
+
   private static final List<Order> ORDERS =
       Stream.of(Point.values())
           .flatMap(point -> Stream.of(Change.values()).map(change -> new Order(point, change)))
@@ -103,13 +105,14 @@ class StoppedWorkerTest {
         operator.conflicts().stream().anyMatch(each -> each.work().key().equals(order.name()));
     boolean wasWritten =
         order.point == Point.AFTER_WRITE || (order.isBetweenCheckAndWrite() && fault != Fault.KILL);
-    assertThat(charges).isEqualTo(wasWritten ? 1 : wanted);
+    String status = job.state() + " " + job.effect() + " " + job.code();
+    assertThat(charges).as(status).isEqualTo(wasWritten ? 1 : wanted);
     if (fault == Fault.KILL && charges == 0 && order.point != Point.BEFORE_HANDOFF) {
       // Nobody can say that the request was not sent, and an empty lookup does not prove it.
       assertThat(job.code()).contains("not_found");
       assertThat(job.effect()).isEqualTo(Effect.UNKNOWN);
     } else {
-      assertThat(job.state().isTerminal()).isTrue();
+      assertThat(job.state().isTerminal()).as(status).isTrue();
       assertThat(job.effect()).isEqualTo(charges == 1 ? Effect.YES : Effect.NO);
     }
     assertThat(hasConflict).isFalse();
@@ -135,7 +138,7 @@ class StoppedWorkerTest {
             StoppedWorkerMain.class.getName(),
             shop.url(),
             provider.url())
-        .redirectError(ProcessBuilder.Redirect.DISCARD)
+        .redirectError(ProcessBuilder.Redirect.appendTo(LOG.toFile()))
         .start();
   }
 
@@ -172,7 +175,7 @@ class StoppedWorkerTest {
     signal("-CONT", worker);
     worker.getOutputStream().write('\n');
     worker.getOutputStream().flush();
-    worker.waitFor();
+    assertThat(worker.waitFor()).as("the worker's exit status; see %s", LOG).isZero();
   }
 
   private static void signal(String signal, Process worker) throws Exception {
@@ -203,7 +206,7 @@ class StoppedWorkerTest {
           FROM (SELECT interval '15 minutes') AS t (passed);
           UPDATE durable.worker SET heartbeat_at = heartbeat_at - interval '15 minutes'
           """);
-      worker.runOnce(100, Duration.ofMinutes(5));
+      assertThat(worker.runOnce(100, Duration.ofMinutes(5)).stoppedBy()).isEmpty();
     }
   }
 }
