@@ -36,6 +36,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 @DisabledOnOs(OS.WINDOWS)
 class StoppedWorkerTest {
 
+  /**
+   * As long as the test's timeout, so that only simulated time ends a lease. A worker whose own
+   * clock ends the lease interrupts its sends, which would race with their writes.
+   */
+  private static final Duration LEASE = Duration.ofMinutes(10);
+
   private static final Path LOG = Path.of("target", "stopped-worker.log");
 
   private static final List<Order> ORDERS =
@@ -74,7 +80,8 @@ class StoppedWorkerTest {
   void everyOrder_isChargedAtMostOnce(Fault fault) throws Exception {
     for (Order order : ORDERS) {
       shop.authorize(order.name());
-      shop.queue.enqueueAndCommit(CONTRACT.request(order.name(), ""));
+      shop.queue.enqueueAndCommit(
+          CONTRACT.timeout(LEASE).leaseDuration(LEASE).request(order.name(), ""));
     }
     Process worker = start();
     try {
@@ -133,6 +140,7 @@ class StoppedWorkerTest {
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "-XX:TieredStopAtLevel=1",
             "-XX:+UseSerialGC",
+            "-Dorg.slf4j.simpleLogger.log.dev.handofffence=warn",
             "-cp",
             System.getProperty("java.class.path"),
             StoppedWorkerMain.class.getName(),
@@ -191,7 +199,7 @@ class StoppedWorkerTest {
     }
   }
 
-  /** Moves the jobs' times into the past, so that the default lease and delay can be used. */
+  /** Moves the jobs' times into the past, instead of waiting for the lease and the delay. */
   private void runAnotherWorkerForAnHour() {
     Worker.Builder worker =
         Worker.builder(shop.queue)
