@@ -266,7 +266,8 @@ final class Ledger {
   private Standing standingWithoutReference(Fact success, Operation operation) {
     List<Operation> rejected = only(operations, Operation::isRejected);
     if (rejected.stream().anyMatch(each -> !each.isOfAttempt())
-        || rejected.stream().anyMatch(each -> each.mayBeSharedWith(operation))) {
+        || rejected.stream().anyMatch(each -> each.mayBeSharedWith(operation))
+        || (!operation.isOfAttempt() && rejected.stream().anyMatch(this::mayHaveBeenFound))) {
       return hasConfirmedReference() ? Standing.CONFIRMED : Standing.CONTRADICTED;
     }
     boolean hasOrigin =
@@ -280,6 +281,21 @@ final class Ledger {
       return Standing.CONFIRMED;
     }
     return rejected.isEmpty() ? Standing.UNEXPLAINED : Standing.CONTRADICTED;
+  }
+
+  /**
+   * Whether a lookup can have seen an operation before its rejection. The order of arrival proves
+   * nothing, because the rejection can overtake the lookup's answer.
+   */
+  private boolean mayHaveBeenFound(Operation rejected) {
+    return rejected.reference() != null && !rejected.attempts().stream().allMatch(this::wasRetried);
+  }
+
+  /** Whether the job has sent again after an attempt's report, which requires its rejection. */
+  private boolean wasRetried(Request attempt) {
+    return attempt.permit() != null
+        && !attempt.isLate()
+        && attempts().anyMatch(later -> later.generation() > attempt.generation());
   }
 
   private boolean hasConfirmedReference() {
