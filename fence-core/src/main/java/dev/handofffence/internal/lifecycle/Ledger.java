@@ -267,6 +267,7 @@ final class Ledger {
     List<Operation> rejected = only(operations, Operation::isRejected);
     if (rejected.stream().anyMatch(each -> !each.isOfAttempt())
         || rejected.stream().anyMatch(each -> each.mayBeSharedWith(operation))
+        || rejected.stream().anyMatch(this::wasReversedAfterARetry)
         || (!operation.isOfAttempt() && rejected.stream().anyMatch(this::mayHaveBeenFound))) {
       return hasConfirmedReference() ? Standing.CONFIRMED : Standing.CONTRADICTED;
     }
@@ -289,6 +290,13 @@ final class Ledger {
    */
   private boolean mayHaveBeenFound(Operation rejected) {
     return rejected.reference() != null && !rejected.attempts().stream().allMatch(this::wasRetried);
+  }
+
+  /** Only a paid operation can be reversed, so the retry may have completed it. */
+  private boolean wasReversedAfterARetry(Operation rejected) {
+    List<Request> retried = only(rejected.attempts(), this::wasRetried);
+    return only(rejected.rejections(), reversals::contains).stream()
+        .anyMatch(each -> retried.stream().anyMatch(own -> own.generation() < each.generation()));
   }
 
   /** Whether the job has sent again after an attempt's report, which requires its rejection. */

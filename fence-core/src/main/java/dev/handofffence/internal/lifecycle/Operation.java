@@ -112,7 +112,7 @@ record Operation(
   /** Whether an overlapping attempt can have been given this operation, and not have named it. */
   boolean mayBeSharedWith(Operation unnamed) {
     return attempts.stream()
-        .filter(own -> own.report().is(Fact.Kind.ACCEPTED) && own.declared().allowsRepeats())
+        .filter(own -> !own.report().isRejection() && own.declared().allowsRepeats())
         .anyMatch(own -> unnamed.attempts.stream().anyMatch(own::mayOverlap));
   }
 
