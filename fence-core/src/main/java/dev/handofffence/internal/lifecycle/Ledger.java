@@ -267,8 +267,8 @@ final class Ledger {
     List<Operation> rejected = only(operations, Operation::isRejected);
     if (rejected.stream().anyMatch(each -> !each.isOfAttempt())
         || rejected.stream().anyMatch(each -> each.mayBeSharedWith(operation))
-        || rejected.stream().anyMatch(this::wasReversedAfterARetry)
-        || (!operation.isOfAttempt() && rejected.stream().anyMatch(this::mayHaveBeenFound))) {
+        || rejected.stream().anyMatch(Operation::wasReversedAfterARetry)
+        || rejected.stream().anyMatch(each -> each.mayHaveBeenFoundBy(success))) {
       return hasConfirmedReference() ? Standing.CONFIRMED : Standing.CONTRADICTED;
     }
     boolean hasOrigin =
@@ -282,28 +282,6 @@ final class Ledger {
       return Standing.CONFIRMED;
     }
     return rejected.isEmpty() ? Standing.UNEXPLAINED : Standing.CONTRADICTED;
-  }
-
-  /**
-   * Whether a lookup can have seen an operation before its rejection. The order of arrival proves
-   * nothing, because the rejection can overtake the lookup's answer.
-   */
-  private boolean mayHaveBeenFound(Operation rejected) {
-    return rejected.reference() != null && !rejected.attempts().stream().allMatch(this::wasRetried);
-  }
-
-  /** Only a paid operation can be reversed, so the retry may have completed it. */
-  private boolean wasReversedAfterARetry(Operation rejected) {
-    List<Request> retried = only(rejected.attempts(), this::wasRetried);
-    return only(rejected.rejections(), reversals::contains).stream()
-        .anyMatch(each -> retried.stream().anyMatch(own -> own.generation() < each.generation()));
-  }
-
-  /** Whether the job has sent again after an attempt's report, which requires its rejection. */
-  private boolean wasRetried(Request attempt) {
-    return attempt.permit() != null
-        && !attempt.isLate()
-        && attempts().anyMatch(later -> later.generation() > attempt.generation());
   }
 
   private boolean hasConfirmedReference() {

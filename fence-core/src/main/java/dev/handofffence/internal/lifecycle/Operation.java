@@ -117,6 +117,26 @@ record Operation(
   }
 
   /**
+   * Whether a lookup can have seen this operation before its rejection. A late report and the
+   * rejection can both overtake the lookup's answer.
+   */
+  boolean mayHaveBeenFoundBy(Fact success) {
+    return reference != null
+        && !success.isOfAttempt()
+        && (!attempts.stream().allMatch(Request::isOnTime)
+            || (isOfAttempt()
+                && rejections.stream().anyMatch(each -> each.revision() >= success.revision())));
+  }
+
+  /** Only a paid operation can be reversed, so the retry may have completed it. */
+  boolean wasReversedAfterARetry() {
+    List<Request> onTime = only(attempts, Request::isOnTime);
+    return rejections.stream()
+        .filter(each -> each.is(Fact.Kind.REVERSED))
+        .anyMatch(each -> onTime.stream().anyMatch(own -> own.generation() < each.generation()));
+  }
+
+  /**
    * Whether a later attempt has completed the operation. Some providers allow that after they have
    * rejected it. Attempts that overlapped and were both given the operation have resumed nothing.
    */

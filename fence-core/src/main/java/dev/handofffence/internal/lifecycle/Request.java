@@ -41,9 +41,14 @@ record Request(
     return !report.equals(firstReport());
   }
 
-  /** Whether two attempts can have run at once. Without a permit, nothing says when one ran. */
+  /** Whether the attempt reported during its claim. Without a permit, nothing says when it ran. */
+  boolean isOnTime() {
+    return permit != null && !isLate();
+  }
+
+  /** Whether two attempts can have run at once. */
   boolean mayOverlap(Request other) {
-    return isLate() || other.isLate() || permit == null || other.permit == null;
+    return !isOnTime() || !other.isOnTime();
   }
 
   boolean isLoss() {
