@@ -169,10 +169,7 @@ final class Ledger {
     return !reversed.isEmpty() && reversed.containsAll(origins);
   }
 
-  /**
-   * Whether a fact is an operator's finding that an operation had no effect. An operation without a
-   * reference may be the one that the operator names, unless that belongs to another attempt.
-   */
+  /** Whether a fact is an operator's finding that an operation had no effect. */
   private boolean overrules(Fact finding, @Nullable String operation) {
     String named = finding.reference();
     if (finding.source() != Source.OPERATOR || finding.isSuccess()) {
@@ -180,7 +177,20 @@ final class Ledger {
     } else if (named == null || operation != null) {
       return named == null || named.equals(operation);
     }
-    return requests.stream().noneMatch(request -> named.equals(request.report().reference()));
+    return isOnlyOperation(named, finding.revision());
+  }
+
+  /**
+   * Whether a success without a reference must be about the given operation, judging by the calls
+   * before the given revision.
+   */
+  private boolean isOnlyOperation(String reference, int revision) {
+    Stream<Fact> sent = requests.stream().map(Request::firstReport);
+    long calls =
+        Stream.concat(sent, callsWithoutEffect().map(Permit::report).filter(Objects::nonNull))
+            .filter(each -> each.revision() < revision || each.source() == Source.LOST_ATTEMPT)
+            .count();
+    return calls <= 1 && sightingsOf(reference).stream().noneMatch(Fact::isOfAttempt);
   }
 
   private static <T> @Nullable T first(List<T> list) {
@@ -261,13 +271,14 @@ final class Ledger {
 
   /**
    * A success without a reference can be about any operation that no other attempt has named. So
-   * the rejection of such an operation disputes it, however many requests there were.
+   * the rejection of such an operation disputes it, however many requests there were. So does every
+   * reversal, because any request can have completed its operation, or been answered with it.
    */
   private Standing standingWithoutReference(Fact success, Operation operation) {
     List<Operation> rejected = only(operations, Operation::isRejected);
     if (rejected.stream().anyMatch(each -> !each.isOfAttempt())
         || rejected.stream().anyMatch(each -> each.mayBeSharedWith(operation))
-        || rejected.stream().anyMatch(Operation::wasReversedAfterARetry)
+        || !reversals.isEmpty()
         || rejected.stream().anyMatch(each -> each.mayHaveBeenFoundBy(success))) {
       return hasConfirmedReference() ? Standing.CONFIRMED : Standing.CONTRADICTED;
     }
@@ -360,15 +371,17 @@ final class Ledger {
         only(requests, each -> each.canHaveCreated(reference)), Integer.MAX_VALUE);
   }
 
-  /**
-   * An attempt up to the given generation counts even if it has reported no effect, because it may
-   * have left a declined operation.
-   */
+  /** Returns the attempts that reported no effect, but may have left a declined operation. */
+  private Stream<Permit> callsWithoutEffect() {
+    return permits.stream()
+        .filter(each -> each.wasAbleToSend() && reportOf(each).equals(Optional.of(Kind.NOT_SENT)));
+  }
+
+  /** An attempt up to the given generation counts even if it has reported no effect. */
   private boolean shareOneOperation(List<Request> origins, int lastGeneration) {
     Stream<Declaration> withoutEffect =
-        permits.stream()
-            .filter(each -> each.generation() <= lastGeneration && each.wasAbleToSend())
-            .filter(each -> reportOf(each).equals(Optional.of(Kind.NOT_SENT)))
+        callsWithoutEffect()
+            .filter(each -> each.generation() <= lastGeneration)
             .map(Permit::declaration);
     List<Declaration> declared =
         Stream.concat(withoutEffect, origins.stream().map(Request::declared)).toList();
@@ -399,7 +412,13 @@ final class Ledger {
         .min(comparing(Success::standing).thenComparingInt(each -> each.report.revision()))
         .map(success -> success.operation.reference())
         .or(this::openOperation)
-        .or(() -> effect == Effect.NO || isDisputed() ? lastReference() : Optional.empty());
+        .or(() -> effect == Effect.NO ? lastReference() : disputedReference());
+  }
+
+  private Optional<String> disputedReference() {
+    return isDisputed()
+        ? lastReference().filter(each -> isOnlyOperation(each, Integer.MAX_VALUE))
+        : Optional.empty();
   }
 
   private Optional<String> lastReference() {

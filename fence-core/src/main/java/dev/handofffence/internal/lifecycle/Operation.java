@@ -128,14 +128,6 @@ record Operation(
                 && rejections.stream().anyMatch(each -> each.revision() >= success.revision())));
   }
 
-  /** Only a paid operation can be reversed, so the retry may have completed it. */
-  boolean wasReversedAfterARetry() {
-    List<Request> onTime = only(attempts, Request::isOnTime);
-    return rejections.stream()
-        .filter(each -> each.is(Fact.Kind.REVERSED))
-        .anyMatch(each -> onTime.stream().anyMatch(own -> own.generation() < each.generation()));
-  }
-
   /**
    * Whether a later attempt has completed the operation. Some providers allow that after they have
    * rejected it. Attempts that overlapped and were both given the operation have resumed nothing.
