@@ -276,10 +276,11 @@ final class Ledger {
    */
   private Standing standingWithoutReference(Fact success, Operation operation) {
     List<Operation> rejected = only(operations, Operation::isRejected);
+    int lastAttempt = attempts().mapToInt(Request::generation).max().orElse(0);
     if (rejected.stream().anyMatch(each -> !each.isOfAttempt())
         || rejected.stream().anyMatch(each -> each.mayBeSharedWith(operation))
         || !reversals.isEmpty()
-        || rejected.stream().anyMatch(each -> each.mayHaveBeenFoundBy(success))) {
+        || rejected.stream().anyMatch(each -> each.mayHaveBeenFoundBy(success, lastAttempt))) {
       return hasConfirmedReference() ? Standing.CONFIRMED : Standing.CONTRADICTED;
     }
     boolean hasOrigin =

@@ -117,15 +117,25 @@ record Operation(
   }
 
   /**
-   * Whether a lookup can have seen this operation before its rejection. A late report and the
-   * rejection can both overtake the lookup's answer.
+   * Whether a lookup can have seen this operation before its rejection. A late report and a webhook
+   * can both overtake the lookup's answer, so their arrival proves nothing.
+   *
+   * @param lastAttempt the generation of the job's last attempt, which can only have begun after
+   *     the operations that were reported on time had been rejected
    */
-  boolean mayHaveBeenFoundBy(Fact success) {
+  boolean mayHaveBeenFoundBy(Fact success, int lastAttempt) {
+    boolean wasRejectedFirst =
+        attempts.stream().allMatch(each -> each.generation() < lastAttempt)
+            || rejections.stream().anyMatch(each -> precedes(each, success));
     return reference != null
         && !success.isOfAttempt()
-        && (!attempts.stream().allMatch(Request::isOnTime)
-            || (isOfAttempt()
-                && rejections.stream().anyMatch(each -> each.revision() >= success.revision())));
+        && !(wasRejectedFirst && attempts.stream().allMatch(Request::isOnTime));
+  }
+
+  private static boolean precedes(Fact rejection, Fact lookup) {
+    return rejection.source() != Fact.Source.APPLICATION
+        && rejection.source() != Fact.Source.SETTLEMENT
+        && rejection.revision() < lookup.revision();
   }
 
   /**
