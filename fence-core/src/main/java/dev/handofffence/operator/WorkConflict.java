@@ -51,7 +51,12 @@ public interface WorkConflict {
     UNEXPECTED_EFFECT,
     /** The provider applied or accepted a second operation for the job. */
     DUPLICATE_EFFECT,
-    /** The same operation was reported as both applied and rejected. */
+    /**
+     * The same operation was reported as both applied and rejected. If the job's effect is still
+     * known, a webhook or a settlement report has usually repeated an outcome that a retry or an
+     * operator had replaced. That is either a late copy or a new event, so ask the provider, and
+     * {@linkplain WorkOperator#correct correct} the effect if it has changed.
+     */
     REJECTED_EFFECT,
     /** The effect happened, and an attempt that got no answer may have caused it a second time. */
     POSSIBLE_DUPLICATE,

@@ -79,6 +79,8 @@ class ForgottenFactsTest {
 
     shop.webhook(late, Match.BY_REFERENCE);
     shop.resolve(shop.byId(ORDER), Shop.evidence(late));
+    assertThat(shop.effect(ORDER)).as("the retry can have been given it").isEqualTo(Effect.UNKNOWN);
+    shop.resolve(shop.byId(ORDER), Shop.evidence(shop.bank.operations(ORDER).get(1)));
 
     assertThat(shop.bank.charges(ORDER)).isOne();
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
@@ -170,6 +172,8 @@ class ForgottenFactsTest {
     shop.webhook(only);
 
     shop.resolve(shop.byId(ORDER), Shop.evidence(only));
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+    shop.resolve(shop.byId(ORDER), Evidence.<String>reversed("returned").reference(only.reference));
 
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.NO);
   }

@@ -142,7 +142,7 @@ class PurgedJobEvidenceTest {
 
   @ParameterizedTest
   @CsvSource({"PROVIDER_KEYED, true", "RECONCILE_BEFORE_RETRY, true", "MANUAL_RESOLUTION, false"})
-  void lateDeclineOfAnEarlierAttempt_changesNothing(ProviderSafety safety, boolean namesSuccess) {
+  void lateDeclineOfAnEarlierAttempt_changesNoEffect(ProviderSafety safety, boolean namesSuccess) {
     shop.deploy(safety);
     shop.namesSuccesses = namesSuccess;
     shop.attempt(ORDER, DECLINE);
@@ -156,7 +156,8 @@ class PurgedJobEvidenceTest {
 
     assertThat(shop.bank.charges(ORDER)).isOne();
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
-    assertThat(shop.conflicts(ORDER)).isEmpty();
+    // Until a webhook has named the success, the decline can be its return.
+    assertThat(shop.conflicts(ORDER)).hasSize(namesSuccess ? 0 : 1);
   }
 
   /** No attempt has seen the decline, but the success is known to be another operation. */

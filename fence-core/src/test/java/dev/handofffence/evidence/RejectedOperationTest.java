@@ -142,6 +142,20 @@ class RejectedOperationTest {
   }
 
   @Test
+  void lookupWithoutAReference_afterARejectedOperation_isLeftToAnOperator() {
+    Payment payment = new Payment(store, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    payment.reconciler = (work, token) -> Evidence.applied("pi_2");
+    payment.attempt(key -> Payment.pending("pi_1"));
+    payment.complete("pi_1", DECLINED);
+    payment.retry();
+    payment.attempt(key -> charge("pi_2", WorkExit.reconcile("server_error")));
+    payment.timeOut();
+
+    assertSuspended(payment);
+    assertThat(payment.conflicts()).hasSize(1);
+  }
+
+  @Test
   void rejectionByAReconciler_doesNotRuleOutAnotherAttempt() {
     Payment payment = reconciledPayment(ProviderSafety.IDEMPOTENT);
     payment.attempt(key -> charge("pi_1", WorkExit.ambiguous("timeout")));
@@ -193,7 +207,7 @@ class RejectedOperationTest {
             ledger.stream()
                 .filter(applied -> work.reference().map(applied::equals).orElse(true))
                 .findAny()
-                .map(Evidence::applied)
+                .map(applied -> Evidence.applied(applied).reference(applied))
                 .orElse(DECLINED);
     return payment;
   }
@@ -250,14 +264,17 @@ class RejectedOperationTest {
     assertThat(payment.details().reference()).isEmpty();
   }
 
-  @Test
-  void reversedOperation_keepsItsReference() {
+  /** A success without a reference can be another operation, so the job then shows none. */
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void reversedOperation_keepsItsReference(boolean isNamed) {
     Payment payment = new Payment(store, ProviderSafety.PROVIDER_KEYED);
-    payment.attempt(key -> WorkExit.succeeded("pi_1"));
+    payment.attempt(key -> isNamed ? WorkExit.succeeded("ok", "pi_1") : WorkExit.succeeded("ok"));
     payment.complete("pi_1", Evidence.rejected("reversed"));
 
     assertThat(payment.details().work().effect()).isEqualTo(Effect.UNKNOWN);
-    assertThat(payment.details().reference()).contains("pi_1");
+    assertThat(payment.details().reference().isPresent()).isEqualTo(isNamed);
+    assertThat(payment.conflicts().get(0).reference()).contains("pi_1");
   }
 
   /** Applies an operation at the provider, and returns the exit that the executor sees. */

@@ -290,6 +290,23 @@ class EffectCommandsTest {
   }
 
   @Test
+  void reversal_needsAReferenceAndAValidCode_andGivesTheJobThatCode() {
+    run("returned", WorkExit.succeeded("ok", "ch_1"));
+
+    assertThat(change("correct returned --reversed R01 --yes").err())
+        .contains("--reversed requires --reference");
+    assertThat(change("correct returned --reversed R/1 --reference ch_1 --yes").err())
+        .contains("The code of --reversed");
+    assertThat(job("returned").effect()).isEqualTo(Effect.YES);
+    assertThat(change("correct returned --reversed R01 --reference ch_1 --yes").exit()).isZero();
+
+    assertThat(job("returned").effect()).isEqualTo(Effect.NO);
+    assertThat(job("returned").code()).contains("R01");
+    assertThat(queue.reportOutcome(CHARGE, "ch_1", Evidence.applied("ok")))
+        .isEqualTo(OutcomeStatus.DUPLICATE);
+  }
+
+  @Test
   void job_isFoundByLabelAndReference() {
     queue.enqueueAndCommit(
         CHARGE

@@ -1,5 +1,6 @@
 package dev.handofffence.console;
 
+import dev.handofffence.Effect;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkFilter;
@@ -35,9 +36,7 @@ final class ConflictSection implements Submission {
     <dl>{}{}{}{}</dl>{}</section>
     """,
         Labels.conflict(conflict.kind()),
-        conflict.isResolutionRequired()
-            ? RESOLVE_FIRST
-            : "Check with the provider and correct the effect if necessary, for example with a refund, then acknowledge the conflict. The job's state does not change.",
+        nextStep(conflict),
         Layout.detail("Reported", Labels.timestamp(conflict.recordedAt())),
         Layout.detail("Source", conflict.source()),
         conflict.reference().map(reference -> Layout.detail("Reference", Labels.code(reference))),
@@ -57,6 +56,22 @@ final class ConflictSection implements Submission {
                         "number",
                         String.valueOf(conflict.number()))),
                 Html.button("acknowledge", "Acknowledge")));
+  }
+
+  private static Html nextStep(WorkConflict conflict) {
+    if (conflict.isResolutionRequired()) {
+      return Html.of("{}", RESOLVE_FIRST);
+    } else if (conflict.kind() != WorkConflict.Kind.REJECTED_EFFECT) {
+      return Html.of(
+          "Check with the provider and correct the effect if necessary, for example with a refund, then acknowledge the conflict. The job's state does not change.");
+    }
+    return Html.of(
+        """
+        The report can be a late copy of an earlier one, or it can mean that the outcome has changed again.
+        Look up the operation at the provider. If the effect shown here is right, acknowledge the conflict.
+        Otherwise, first run <code>fence work {} {}</code> with <code>--applied</code>, <code>--rejected</code> or <code>--reversed</code>.""",
+        conflict.work().effect() == Effect.UNKNOWN ? "resolve" : "correct",
+        conflict.work().workId());
   }
 
   /**
