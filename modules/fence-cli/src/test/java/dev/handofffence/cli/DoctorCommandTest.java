@@ -124,12 +124,9 @@ class DoctorCommandTest {
   @Tag("slow")
   @Test
   void pooler_isReportedUnlessPreparedStatementsAreOff() throws IOException {
-    Map<String, String> environment = SHELL.environment();
-    String host = environment.getOrDefault("PGHOST", "");
-    try (FakePooler pooler = new FakePooler(host, Integer.parseInt(environment.get("PGPORT")))) {
-      environment.put("PGPORT", String.valueOf(pooler.port()));
-      environment.put("PGHOST", "localhost");
-      environment.put("PGSSLMODE", "disable");
+    try (FakePooler pooler =
+        new FakePooler(SHELL.environment(), FakePooler.Options.FORWARDED, sql -> sql)) {
+      Map<String, String> environment = pooler.environment();
 
       assertThat(findings(Shell.run(environment, "doctor", "--json")))
           .singleElement()

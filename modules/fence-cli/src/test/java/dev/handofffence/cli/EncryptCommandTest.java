@@ -69,7 +69,10 @@ class EncryptCommandTest {
         .runOnce(1, Duration.ofMinutes(5));
 
     assertThat(shell.fence("encrypt", "--reason", "test").exit()).isEqualTo(2);
-    assertThat(Shell.run(withKeys, "encrypt", "--reason", "test", "--dry-run").exit()).isZero();
+    try (FakePooler pooler = new FakePooler(withKeys, FakePooler.Options.REFUSED, sql -> sql)) {
+      assertThat(Shell.run(pooler.environment(), "encrypt", "--reason", "test", "--dry-run").exit())
+          .isZero();
+    }
     assertThat(Shell.run(withKeys, "encrypt", "--reason", "test").err()).contains("Not confirmed");
     assertThat(page(FenceConsole.of(database), "/store")).contains("<strong>Off.</strong>");
     assertThat(Shell.run(withKeys, "encrypt", "--reason", "test", "--yes").out())
