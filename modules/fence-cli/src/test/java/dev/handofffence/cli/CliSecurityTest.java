@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
@@ -64,6 +65,7 @@ class CliSecurityTest {
       strings = {
         "--url=jdbc:postgres://localhost/db?password=hunter2",
         "--url=postgresql://anna:hunter2@localhost/db",
+        "--url=postgres://anna:hunter2@localhost/db",
         "--url=jdbc:postgresql://anna:hunter2@localhost/db",
         "--url=ADDRESS&password=hunter2",
         "--ulr=ADDRESS?password=hunter2",
@@ -74,6 +76,30 @@ class CliSecurityTest {
 
     assertThat(result.exit()).isEqualTo(ExitCode.USAGE);
     assertThat(result.out() + result.err()).isNotBlank().doesNotContain("hunter2");
+  }
+
+  /** The server would log the text as the name of a missing database. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "postgres://anna:hunter2@localhost/db",
+        "postgresql://anna:hunter2@localhost/db",
+        "jdbc:postgresql:db?password=hunter2",
+        "dbname=db password=hunter2"
+      })
+  void connectionStringAsTheDatabaseName_isRefused(String text) {
+    Shell.Result option = Shell.run(environment, "status", "-d", text);
+    environment.put("PGDATABASE", text);
+
+    assertThat(List.of(option, Shell.run(environment, "status"), Shell.run(environment, "init")))
+        .allSatisfy(
+            result -> {
+              assertThat(result.exit()).isEqualTo(ExitCode.USAGE);
+              assertThat(result.out() + result.err())
+                  .contains("jdbc:postgresql://HOST:PORT/DATABASE")
+                  .doesNotContain("hunter2");
+            });
+    assertThat(Shell.run(environment, "stats", "--url", url).exit()).isEqualTo(ExitCode.OK);
   }
 
   @Test

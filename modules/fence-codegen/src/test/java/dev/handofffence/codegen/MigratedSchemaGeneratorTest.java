@@ -35,6 +35,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the code generator on a sample Maven module in a temporary directory. */
 @Timeout(600)
@@ -253,6 +255,26 @@ class MigratedSchemaGeneratorTest {
     inputSchema = "billing";
 
     assertThatThrownBy(this::generate).hasMessageContainingAll("billing", "flyway.schemas");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "postgres://anna:hunter2@localhost/db",
+        "postgresql://localhost/db?password=hunter2",
+        "jdbc:postgres://localhost/db?password=hunter2",
+        "jdbc:postgresql://anna:hunter2@localhost:5432/db"
+      })
+  void serverUrlInAnotherForm_isRefusedWithoutQuotingIt(String url) {
+    System.setProperty("FENCE_CODEGEN_URL", url);
+    try {
+      assertThatThrownBy(this::generate)
+          .hasMessageContainingAll("FENCE_CODEGEN_URL", "jdbc:postgresql://localhost/postgres")
+          .hasNoCause()
+          .hasMessageNotContaining("hunter2");
+    } finally {
+      System.clearProperty("FENCE_CODEGEN_URL");
+    }
   }
 
   private void write(String file, String text) throws IOException {

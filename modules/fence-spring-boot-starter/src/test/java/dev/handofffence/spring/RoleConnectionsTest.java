@@ -6,16 +6,21 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.zaxxer.hikari.HikariDataSource;
 import dev.handofffence.spring.FenceProperties.Credentials;
 import dev.handofffence.testing.PostgresServer;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.Map;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.ds.PGSimpleDataSource;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
@@ -71,21 +76,64 @@ class RoleConnectionsTest {
     assertThat(describeSession(unknown, URL + "?ApplicationName=shop")).isEqualTo(ROLE + " shop");
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "postgres://anna:hunter2@localhost/db",
+        "postgresql://localhost/db?password=hunter2",
+        "jdbc:postgresql://anna:hunter2@localhost:5432/db"
+      })
+  void urlInAnotherForm_isRefusedBeforeItIsUsed_withoutQuotingIt(String url) {
+    assertThatThrownBy(() -> database(new PGSimpleDataSource(), url))
+        .isInstanceOf(SetupException.class)
+        .hasMessageContainingAll("fence.role-url", "jdbc:postgresql://HOST:PORT/DATABASE")
+        .hasMessageNotContaining("hunter2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "jdbc:postgresql:db",
+        "jdbc:postgresql://db1:5432,[::1]:5432/shop@eu",
+        "jdbc:postgresql:///db?user=shop@project.iam&sslrootcert=file://a@b",
+        "jdbc:aws-wrapper:postgresql://localhost/db"
+      })
+  void jdbcUrl_isAccepted(String url) {
+    assertThat(database(new PGSimpleDataSource(), url).hasLocalStore()).isTrue();
+  }
+
+  /** Flyway logs the URL of a connection. */
+  @Test
+  void sslPassword_reachesTheDriverOutsideTheUrl() throws SQLException {
+    String url = URL + "?sslpassword=hunter2%26+x&password=hunter2&ApplicationName=shop";
+    DataSource source =
+        database(new PGSimpleDataSource(), url).as(new Credentials(ROLE, TestDatabase.PASSWORD));
+
+    try (Connection connection = source.getConnection()) {
+      assertThat(connection.getMetaData().getURL()).isEqualTo(URL + "?ApplicationName=shop");
+    }
+    assertThat(source.unwrap(DriverManagerDataSource.class).getConnectionProperties())
+        .containsEntry("sslpassword", "hunter2& x");
+  }
+
   private static HikariDataSource pool() {
     HikariDataSource pool = new HikariDataSource();
     pool.addDataSourceProperty("ApplicationName", "shop");
     return pool;
   }
 
-  /** Connects as {@link #ROLE} and returns the session's user name and application name. */
-  private static @Nullable String describeSession(DataSource source, @Nullable String roleUrl) {
+  private static Database database(DataSource source, @Nullable String roleUrl) {
     var beans = new StaticListableBeanFactory(Map.of("dataSource", source));
     var settings =
         new MapConfigurationPropertySource(
             roleUrl == null ? Map.of() : Map.of("fence.role-url", roleUrl));
-    Database database =
-        Database.of(new Binder(settings).bindOrCreate("fence", FenceProperties.class), beans);
-    return new JdbcTemplate(database.as(new Credentials(ROLE, TestDatabase.PASSWORD)))
+    return Database.of(new Binder(settings).bindOrCreate("fence", FenceProperties.class), beans);
+  }
+
+  /** Connects as {@link #ROLE} and returns the session's user name and application name. */
+  private static @Nullable String describeSession(DataSource source, @Nullable String roleUrl) {
+    return new JdbcTemplate(
+            database(source, roleUrl).as(new Credentials(ROLE, TestDatabase.PASSWORD)))
         .queryForObject(
             "select session_user || ' ' || current_setting('application_name')", String.class);
   }
