@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
+import dev.handofffence.testing.PostgresCluster;
 import dev.handofffence.testing.PostgresServer;
 import java.io.IOException;
 import java.sql.Connection;
@@ -15,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterAll;
@@ -198,6 +200,31 @@ class DoctorCommandTest {
       assertThat(result.out())
           .hasLineCount(2)
           .contains("The durable schema is missing", "JDBC URL", "fence init");
+    }
+  }
+
+  /** Needs a server of its own, because the shared one has settings that the doctor reports. */
+  @Tag("slow")
+  @Test
+  void unverifiableDeclaration_isOnlyANoteWithSnapshotDetection() {
+    try (PostgresCluster server =
+        PostgresCluster.startPrimary(Map.of("fsync", "on", "full_page_writes", "on"))) {
+      Function<String, Shell.Result> fence =
+          command ->
+              Shell.run(
+                  Map.of(),
+                  (command + " --url " + server.jdbcUrl("postgres", "postgres")).split(" "));
+      fence.apply("init");
+      fence.apply("failover configure --synchronous=true --reason test");
+      assertThat(fence.apply("doctor").exit()).isEqualTo(ExitCode.PROBLEMS_FOUND);
+      assertThat(fence.apply("doctor").out()).contains("--detect-snapshots=true");
+
+      fence.apply("failover configure --detect-snapshots=true --reason test");
+
+      Shell.Result result = fence.apply("doctor");
+      assertThat(result.out()).contains("Note: ", "cannot be verified", "No problems found.");
+      assertThat(result.exit()).isEqualTo(ExitCode.OK);
+      assertThat(fence.apply("doctor --json").out()).containsPattern("\"problem\" ?: ?false");
     }
   }
 

@@ -87,6 +87,10 @@ final class StorePage {
   }
 
   private static Html finding(Finding finding) {
-    return Html.of("<li>{}<br><code>{}</code></li>\n", finding.message(), finding.fix());
+    return Html.of(
+        "<li>{}{}<br><code>{}</code></li>\n",
+        finding.isProblem() ? "" : "Note: ",
+        finding.message(),
+        finding.fix());
   }
 }
