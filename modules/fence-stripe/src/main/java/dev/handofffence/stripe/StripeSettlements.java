@@ -45,7 +45,7 @@ public sealed interface StripeSettlements permits DefaultStripeSettlements {
    * @param operator records the findings; pass its {@link WorkOperator#dryRun} for a preview
    * @param account the account whose reports are checked
    * @param definitions the definitions of all Stripe jobs; those that do not use this account are
-   *     skipped
+   *     skipped. The rows of other contracts are ignored, with one warning for each contract.
    * @return the check, for all scopes
    * @throws FenceException {@link Problem#INVALID_REQUEST} if no definition has a Stripe adapter
    */

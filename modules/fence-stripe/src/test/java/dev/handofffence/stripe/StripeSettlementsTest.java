@@ -10,6 +10,7 @@ import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.SettlementResult;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.testing.CapturedLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -138,6 +139,27 @@ class StripeSettlementsTest extends StripeFixture {
     row("charge", "py_1", "pi_1", BANK);
     assertThat(check().agrees()).isTrue();
     assertThat(operator.conflicts()).isEmpty();
+  }
+
+  @Test
+  void rowsOfAnUnknownContract_areLoggedOnce() throws IOException {
+    pay(DEBIT);
+    deliver(stripe.update("pi_1", "succeeded"));
+    stripe.dispute("pi_1", "insufficient_funds");
+    row("charge", "py_1", "pi_1", BANK);
+    row("dispute", "dp_1", "pi_1", BANK);
+    row("charge", "ch_2", run(CAPTURE, run(HOLD, CARD)), "card");
+    row("charge", "ch_3", "pi_checkout", "card");
+    settlements = StripeSettlements.of(operator, account, definitions.subList(1, 3));
+
+    try (CapturedLog log = CapturedLog.start()) {
+      check();
+
+      assertThat(log.text().lines())
+          .satisfiesExactly(
+              line -> assertThat(line).contains("WARN", "contract charge"),
+              line -> assertThat(line).contains("WARN", "contract capture"));
+    }
   }
 
   @Test
