@@ -3,6 +3,7 @@ package dev.handofffence.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Provider;
+import dev.handofffence.Schedule;
 import dev.handofffence.WorkContract;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkRows;
@@ -20,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that {@link WorkStore#diagnose} reports overdue jobs that no worker would run. */
+/** Tests that {@link WorkStore#diagnose} reports overdue jobs and schedules that nothing runs. */
 class MissingWorkerTest {
 
   private static final AuditInfo AUDIT = AuditInfo.reason("not live yet");
@@ -61,11 +62,14 @@ class MissingWorkerTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"stopped_at = now()", "heartbeat_at = now() - interval '1 day'"})
-  void workerWithAnyVersion_countsWhileItIsLive(String end) {
-    start(contract.version(2)).close();
-    store.database.execute(
-        "UPDATE durable.worker SET stopped_at = NULL, heartbeat_interval = interval '1 hour'");
+  @ValueSource(
+      strings = {
+        "stopped_at = now()",
+        "heartbeat_at = now() - interval '1 day'",
+        "drain_requested_at = now()"
+      })
+  void workerWithAnyVersion_countsWhileItIsLiveAndNotDrained(String end) {
+    writeLiveWorker();
     writeOverdueJob("a");
     assertThat(findings()).isEmpty();
 
@@ -92,6 +96,51 @@ class MissingWorkerTest {
     assertThat(findings()).hasSize(1);
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          next_at = now() - interval '6 minutes'                | 1
+          clock_offset = interval '70 days'                     | 1
+          next_at = now() - interval '2 minutes'                | 0
+          next_at = now() - interval '6 minutes', paused = true | 0
+          """)
+  void schedules_areReportedOncePerContract_ifOverdue(String change, int expected) {
+    writeSchedules(change);
+
+    assertThat(findings("Schedules of " + contract.name())).hasSize(expected);
+  }
+
+  @Test
+  void overdueSchedules_areAlsoReportedBesideAWorker_withAnotherFix() {
+    writeLiveWorker();
+    writeSchedules("next_at = now() - interval '6 minutes'");
+    assertThat(findings()).isEmpty();
+    assertThat(findings("Schedules of " + contract.name()))
+        .singleElement()
+        .satisfies(finding -> assertThat(finding.fix()).contains("fence schedule list"));
+
+    store.database.execute("UPDATE durable.worker SET drain_requested_at = now()");
+
+    assertThat(findings())
+        .singleElement()
+        .satisfies(finding -> assertThat(finding.fix()).contains("fence workers resume"));
+  }
+
+  private void writeSchedules(String change) {
+    for (String name : List.of("a", "b")) {
+      store.queue().schedule(Schedule.every(Duration.ofDays(1), contract.request(name, "x")));
+    }
+    store.database.execute("UPDATE durable.schedule SET " + change);
+  }
+
+  private void writeLiveWorker() {
+    start(contract.version(2)).close();
+    store.database.execute(
+        "UPDATE durable.worker SET stopped_at = NULL, heartbeat_interval = interval '1 hour'");
+  }
+
   private UUID writeOverdueJob(String scope) {
     return WorkRows.of(store.database, contract)
         .in(scope)
@@ -106,8 +155,12 @@ class MissingWorkerTest {
   }
 
   private List<Finding> findings() {
+    return findings("no live worker");
+  }
+
+  private List<Finding> findings(String text) {
     return store.workStore().diagnose(Duration.ofHours(1)).stream()
-        .filter(finding -> finding.message().contains("no live worker"))
+        .filter(finding -> finding.message().contains(text))
         .toList();
   }
 }
