@@ -25,6 +25,7 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
 import dev.handofffence.httpclient5.Client.Caller;
 import dev.handofffence.test.FenceTest;
+import dev.handofffence.test.ProviderProxy;
 import dev.handofffence.test.TestWorker;
 import dev.handofffence.worker.Worker;
 import java.io.IOException;
@@ -189,6 +190,31 @@ class HttpClientsTest {
       if (safety != PROVIDER_KEYED) {
         assertThat(own.transfers).as("%s %s", form, List.of(answers)).hasValue(1);
       }
+    }
+  }
+
+  @Tag("slow")
+  @ParameterizedTest
+  @EnumSource(names = {"OKHTTP", "HTTPCLIENT"})
+  void jobWhoseEffectIsAGet_passesTheTestKit(Client client) {
+    Caller http = client.create(AN_HOUR, () -> {});
+    var contract =
+        WorkContract.of("sms", String.class, String.class, MANUAL_RESOLUTION)
+            .sendTimeLimit(AN_HOUR);
+    try (ProviderProxy proxy = ProviderProxy.to(bank.url()).maxDelay(Duration.ZERO)) {
+      proxy.include(request -> request.path().equals("/sms"));
+      worker.register(
+          WorkDefinition.of(contract)
+              .alwaysAuthorized()
+              .send(
+                  work -> {
+                    int status = http.call("GET", proxy.url() + "/sms", "");
+                    return status == 200
+                        ? WorkExit.succeeded("sent")
+                        : WorkExit.ofHttpError(status, null);
+                  }));
+
+      worker.verifyFailureModes(contract.request("order-1", "42"), proxy);
     }
   }
 

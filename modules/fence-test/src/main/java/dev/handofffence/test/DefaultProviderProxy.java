@@ -30,6 +30,7 @@ final class DefaultProviderProxy implements ProviderProxy {
   private final HttpServer server;
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private final List<Request> requests = new CopyOnWriteArrayList<>();
+  private final List<Predicate<Request>> inclusions = new CopyOnWriteArrayList<>();
   private final List<Predicate<Request>> exemptions = new CopyOnWriteArrayList<>();
   private final Queue<Function<Response, Reply>> planned = new ConcurrentLinkedQueue<>();
   private final List<Response> declines = new CopyOnWriteArrayList<>();
@@ -69,7 +70,8 @@ final class DefaultProviderProxy implements ProviderProxy {
   private Reply replyTo(ProxiedRequest request) {
     try {
       boolean canHaveEffect =
-          !request.isSafe() && exemptions.stream().noneMatch(each -> each.test(request));
+          (!request.isSafe() || inclusions.stream().anyMatch(each -> each.test(request)))
+              && exemptions.stream().noneMatch(each -> each.test(request));
       if (canHaveEffect) {
         requests.add(request);
       }
@@ -129,6 +131,12 @@ final class DefaultProviderProxy implements ProviderProxy {
   @Override
   public ProviderProxy exempt(Predicate<Request> requests) {
     exemptions.add(Objects.requireNonNull(requests, "requests"));
+    return this;
+  }
+
+  @Override
+  public ProviderProxy include(Predicate<Request> requests) {
+    inclusions.add(Objects.requireNonNull(requests, "requests"));
     return this;
   }
 

@@ -21,8 +21,9 @@ import java.util.function.Predicate;
  * }</pre>
  *
  * <p>The proxy assumes that every request has an effect, unless it is {@linkplain #exempt exempt}
- * or has a safe method, such as {@code GET}. Those requests are forwarded without faults. Methods
- * such as {@link #dropResponse()} each schedule one fault, and these apply to successive requests.
+ * or has a safe method, such as {@code GET}, and is not {@linkplain #include included}. Those
+ * requests are forwarded without faults. Methods such as {@link #dropResponse()} each schedule one
+ * fault, and these apply to successive requests.
  *
  * <p>The proxy accepts plain HTTP/1.1 on the loopback address. It cannot reveal a retry that only
  * TLS, HTTP/2, a TCP reset or one of the provider's own error codes causes.
@@ -67,6 +68,18 @@ public sealed interface ProviderProxy extends AutoCloseable permits DefaultProvi
    */
   @CanIgnoreReturnValue
   ProviderProxy exempt(Predicate<Request> requests);
+
+  /**
+   * Includes requests that cause the job's effect although their method is safe, such as a {@code
+   * GET} that sends a text message. Each call adds to the earlier ones. An {@linkplain #exempt
+   * exemption} takes precedence.
+   *
+   * @param requests selects the requests, as in {@code request ->
+   *     request.path().equals("/sendsms")}
+   * @return this proxy
+   */
+  @CanIgnoreReturnValue
+  ProviderProxy include(Predicate<Request> requests);
 
   /**
    * Sets how long {@link TestWorker#verifyFailureModes} withholds a response to make the client
@@ -127,7 +140,7 @@ public sealed interface ProviderProxy extends AutoCloseable permits DefaultProvi
   void delayResponse(Duration delay);
 
   /**
-   * Returns the requests that the proxy has received, except safe and exempt ones.
+   * Returns the requests that the proxy has received and assumes to have an effect.
    *
    * @return an immutable list, in order of arrival
    */

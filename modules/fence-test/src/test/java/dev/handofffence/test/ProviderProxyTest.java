@@ -123,6 +123,32 @@ final class ProviderProxyTest {
   }
 
   @Test
+  void includedGet_countsUnlessItIsExempt() throws Exception {
+    proxy.include(request -> request.path().equals("/sms"));
+    proxy.include(request -> request.path().equals("/fax"));
+    proxy.exempt(request -> request.query().isPresent());
+    proxy.failAfter(502);
+
+    assertThat(send(post("/search", "").GET()).statusCode()).isEqualTo(200);
+    assertThat(send(post("/sms?dry-run", "").GET()).statusCode()).isEqualTo(200);
+    assertThat(send(post("/sms", "").GET()).statusCode()).isEqualTo(502);
+    assertThat(send(post("/fax", "").GET()).statusCode()).isEqualTo(200);
+    assertThat(proxy.requests()).map(Object::toString).containsExactly("GET /sms", "GET /fax");
+  }
+
+  /** The JDK's client repeats a GET after a lost connection. */
+  @Test
+  @Tag("slow")
+  void jobWhoseEffectIsAGet_isTestedOnceItIsIncluded() {
+    var job = job(MANUAL_RESOLUTION, work -> exitOf(send(transfer("a").GET())));
+    assertReported(job, "ProviderProxy.include");
+
+    proxy.include(request -> request.path().equals("/transfers"));
+
+    assertReported(job, "The client sent another request", "sent GET /transfers");
+  }
+
+  @Test
   void badArguments_areRefused() {
     for (String url : List.of("localhost:80", "ftp://stub", "http:///a", "http://stub?a")) {
       assertThatIllegalArgumentException().isThrownBy(() -> ProviderProxy.to(url).close());
