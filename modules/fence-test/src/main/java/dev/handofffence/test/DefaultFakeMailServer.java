@@ -33,6 +33,25 @@ final class DefaultFakeMailServer implements FakeMailServer {
   private final Session session = Session.getInstance(new Properties());
   private final List<MimeMessage> messages = new ArrayList<>();
   private final Map<Step, Deque<Supplier<String>>> planned = new EnumMap<>(Step.class);
+  private volatile Handler handler = (step, reply) -> reply;
+
+  /** Sees each reply before it is sent, and may replace it. */
+  interface Handler {
+    Answer handle(Step step, Answer planned);
+  }
+
+  /**
+   * What the server does at one step.
+   *
+   * @param line the reply; empty to disconnect
+   * @param takesMessage applies only at {@link Step#END_OF_DATA}
+   */
+  record Answer(String line, boolean takesMessage) {
+
+    static Answer of(String line) {
+      return new Answer(line, !line.startsWith("4") && !line.startsWith("5"));
+    }
+  }
 
   private DefaultFakeMailServer(ServerSocket listener) {
     this.listener = listener;
@@ -89,6 +108,17 @@ final class DefaultFakeMailServer implements FakeMailServer {
     }
   }
 
+  /** Passes all replies through a handler while an action runs. */
+  void withHandler(Handler override, Runnable action) {
+    Handler previous = handler;
+    handler = override;
+    try {
+      action.run();
+    } finally {
+      handler = previous;
+    }
+  }
+
   private static void inBackground(Runnable task) {
     Thread thread = new Thread(task, "fake-mail-server");
     thread.setDaemon(true);
@@ -142,11 +172,11 @@ final class DefaultFakeMailServer implements FakeMailServer {
     StringBuilder text = new StringBuilder();
     for (String line = in.readLine(); line != null; line = in.readLine()) {
       if (line.equals(".")) {
-        String reply = replyTo(Step.END_OF_DATA, "250 Queued");
-        if (!reply.startsWith("4") && !reply.startsWith("5")) {
+        Answer answer = answerAt(Step.END_OF_DATA, "250 Queued");
+        if (answer.takesMessage()) {
           take(text.toString().getBytes(ISO_8859_1));
         }
-        return reply;
+        return answer.line();
       }
       text.append(line.startsWith(".") ? line.substring(1) : line).append("\r\n");
     }
@@ -158,10 +188,14 @@ final class DefaultFakeMailServer implements FakeMailServer {
   }
 
   private String replyTo(Step step, String usual) {
+    return answerAt(step, usual).line();
+  }
+
+  private Answer answerAt(Step step, String usual) {
     Supplier<String> reply;
     synchronized (this) {
       reply = planned.computeIfAbsent(step, each -> new ArrayDeque<>()).poll();
     }
-    return reply == null ? usual : reply.get();
+    return handler.handle(step, Answer.of(reply == null ? usual : reply.get()));
   }
 }

@@ -207,6 +207,36 @@ public interface TestWorker {
   <P, R> void verifyFailureModes(Supplier<WorkRequest<P, R>> requests, ProviderProxy proxy);
 
   /**
+   * Runs {@link #verifyFailureModes(WorkRequest, FakeProvider)} for a job that sends email. Each
+   * message that the server takes is an effect. The server also disconnects, refuses a recipient,
+   * defers or loses a message, and takes a message without replying. The client's timeouts are not
+   * tested.
+   *
+   * @param <P> the payload type
+   * @param <R> the result type
+   * @param request a request that succeeds when no fault is injected
+   * @param server the server to which the job sends
+   * @throws AssertionError listing each bug found, the scenario that revealed it and the fix. One
+   *     bug can hide another until it is fixed.
+   * @throws IllegalStateException if no definition is registered for the contract
+   */
+  <P, R> void verifyFailureModes(WorkRequest<P, R> request, FakeMailServer server);
+
+  /**
+   * Runs {@link #verifyFailureModes(WorkRequest, FakeMailServer)} with a new request per scenario.
+   * Use this if each job needs its own rows in the application's tables.
+   *
+   * @param <P> the payload type
+   * @param <R> the result type
+   * @param requests supplies requests that succeed when no fault is injected
+   * @param server the server to which the job sends
+   * @throws AssertionError listing each bug found, the scenario that revealed it and the fix. One
+   *     bug can hide another until it is fixed.
+   * @throws IllegalStateException if no definition is registered for the contract
+   */
+  <P, R> void verifyFailureModes(Supplier<WorkRequest<P, R>> requests, FakeMailServer server);
+
+  /**
    * Lets authorizations read the given tables without a lock in {@link #verifyFailureModes}. By
    * default, it reports every read in the handoff's transaction that has no locking clause, such as
    * {@code FOR NO KEY UPDATE}. Exempt a table if it cannot revoke a job, or if a lock that the
