@@ -59,9 +59,11 @@ final class Delivery extends SMTPTransport {
       return WorkExit.ambiguous("smtp_no_reply");
     }
     String code = "smtp_" + reply.code();
-    return reply.blamesTheMessage()
-        ? WorkExit.failedWithoutEffect(code)
-        : WorkExit.retryBeforeEffect(code);
+    WorkExit<Void> exit =
+        reply.blamesTheMessage()
+            ? WorkExit.failedWithoutEffect(code)
+            : WorkExit.retryBeforeEffect(code);
+    return exit.explanation(reply.text());
   }
 
   private void enter(Reply.To next) {
