@@ -45,7 +45,7 @@ final class FenceFailureAnalyzer implements FailureAnalyzer {
               + Runtime.version().feature()
               + ": jOOQ 3.20 and later need Java 21.",
           "Run the application on Java 21 or later, or set the build property jooq.version"
-              + " to 3.19.39.",
+              + " to 3.19.40.",
           error);
     }
     return null;
