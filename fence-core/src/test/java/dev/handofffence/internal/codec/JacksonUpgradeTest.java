@@ -1,0 +1,452 @@
+package dev.handofffence.internal.codec;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
+
+import com.fasterxml.jackson.annotation.JacksonAnnotationsInside;
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonValue;
+import com.fasterxml.jackson.annotation.JsonView;
+import com.fasterxml.jackson.databind.EnumNamingStrategies;
+import com.fasterxml.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy;
+import com.fasterxml.jackson.databind.annotation.EnumNaming;
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
+import com.fasterxml.jackson.databind.annotation.JsonNaming;
+import com.fasterxml.jackson.databind.annotation.JsonPOJOBuilder;
+import com.fasterxml.jackson.databind.annotation.JsonSerialize;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Timestamp;
+import java.time.DayOfWeek;
+import java.time.Month;
+import java.time.MonthDay;
+import java.time.OffsetTime;
+import java.time.Year;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.Currency;
+import java.util.Date;
+import java.util.LinkedList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TimeZone;
+import java.util.UUID;
+import java.util.stream.Stream;
+import javax.tools.ToolProvider;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Tests that a payload which one version of Jackson has stored is either read unchanged by the
+ * other, or refused.
+ */
+class JacksonUpgradeTest {
+
+  /** Its properties are optional, so one that is read under another name is lost in silence. */
+  public static final class Acronyms {
+    private @Nullable String iban;
+    private @Nullable String urlPath;
+    private @Nullable Boolean vip;
+
+    public @Nullable String getIBAN() {
+      return iban;
+    }
+
+    public void setIBAN(@Nullable String value) {
+      iban = value;
+    }
+
+    public @Nullable String getURLPath() {
+      return urlPath;
+    }
+
+    public void setURLPath(@Nullable String value) {
+      urlPath = value;
+    }
+
+    public @Nullable Boolean isVIP() {
+      return vip;
+    }
+
+    public void setVIP(@Nullable Boolean value) {
+      vip = value;
+    }
+  }
+
+  /** Has the accessors that IDEs generate for fields with unusual names. */
+  public static final class NoCapitals {
+    private @Nullable String eMail;
+    private @Nullable String id;
+    private @Nullable String secure;
+
+    public @Nullable String geteMail() {
+      return eMail;
+    }
+
+    public void seteMail(@Nullable String value) {
+      eMail = value;
+    }
+
+    public @Nullable String get_id() {
+      return id;
+    }
+
+    public void set_id(@Nullable String value) {
+      id = value;
+    }
+
+    public @Nullable String get3dSecure() {
+      return secure;
+    }
+
+    public void set3dSecure(@Nullable String value) {
+      secure = value;
+    }
+  }
+
+  /** Has the accessors that Lombok generates for such fields. */
+  public static final class Capitalized {
+    private @Nullable String xCoordinate;
+
+    public @Nullable String getXCoordinate() {
+      return xCoordinate;
+    }
+
+    public void setXCoordinate(@Nullable String value) {
+      xCoordinate = value;
+    }
+  }
+
+  public static final class WithoutSetters {
+    private final List<String> lines = new ArrayList<>();
+    private long cents;
+
+    @JsonView(String.class)
+    public @Nullable String note;
+
+    public List<String> getLines() {
+      return lines;
+    }
+
+    public long getCents() {
+      return cents;
+    }
+  }
+
+  record Components(String IBAN, String eMail, boolean isPaid, String getaway, String _id) {
+    public String getURL() {
+      return "/" + _id;
+    }
+
+    public boolean issued() {
+      return isPaid;
+    }
+  }
+
+  enum Speed {
+    @JsonProperty("quick")
+    FAST,
+    SLOW {
+      @Override
+      public String toString() {
+        return "by ship";
+      }
+    }
+  }
+
+  record Sku(@JsonValue String text) {
+    @JsonCreator
+    Sku {}
+  }
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
+  @JsonSubTypes(@JsonSubTypes.Type(Card.class))
+  interface Method {}
+
+  record Card(String last4) implements Method {}
+
+  record Box<T>(T content) {}
+
+  record Nested(
+      List<Acronyms> list,
+      Map<Speed, Optional<NoCapitals>> map,
+      Box<Set<Capitalized>> box,
+      List<Speed> speeds,
+      Sku sku,
+      Method method) {}
+
+  record JdkValues(
+      Date date,
+      Timestamp timestamp,
+      Currency currency,
+      TimeZone zone,
+      ZoneOffset offset,
+      OffsetTime time,
+      MonthDay birthday,
+      DayOfWeek day) {}
+
+  record JdkKeys(
+      Map<Month, Long> months,
+      Map<Year, Long> years,
+      Map<DayOfWeek, Long> days,
+      Map<Date, Long> dates,
+      Map<UUID, Long> ids,
+      Map<Currency, Long> currencies) {}
+
+  @JsonNaming(SnakeCaseStrategy.class)
+  @tools.jackson.databind.annotation.JsonNaming(
+      tools.jackson.databind.PropertyNamingStrategies.SnakeCaseStrategy.class)
+  record WithSuccessor(Optional<Long> discountCents) {}
+
+  @SuppressWarnings("JavaUtilDate") // common in older applications
+  static Stream<Object> portable() {
+    var acronyms = new Acronyms();
+    acronyms.setIBAN("XX12");
+    acronyms.setURLPath("/a");
+    acronyms.setVIP(true);
+    var noCapitals = new NoCapitals();
+    noCapitals.seteMail("ada@example.com");
+    noCapitals.set_id("7");
+    noCapitals.set3dSecure("2");
+    var capitalized = new Capitalized();
+    capitalized.setXCoordinate("3");
+    var withoutSetters = new WithoutSetters();
+    withoutSetters.lines.add("book");
+    withoutSetters.cents = 700;
+    withoutSetters.note = "gift";
+    Date date = new Date(1_700_000_000_123L);
+    Currency euro = Currency.getInstance("EUR");
+    return Stream.of(
+        acronyms,
+        noCapitals,
+        capitalized,
+        withoutSetters,
+        new Components("XX12", "ada@example.com", true, "Rome", "7"),
+        new Nested(
+            List.of(acronyms),
+            Map.of(Speed.FAST, Optional.of(noCapitals), Speed.SLOW, Optional.empty()),
+            new Box<>(Set.of(capitalized)),
+            List.of(Speed.values()),
+            new Sku("b-1"),
+            new Card("4242")),
+        new JdkValues(
+            date,
+            new Timestamp(date.getTime()),
+            euro,
+            TimeZone.getTimeZone("Europe/Berlin"),
+            ZoneOffset.UTC,
+            OffsetTime.of(9, 30, 0, 0, ZoneOffset.ofHours(2)),
+            MonthDay.of(2, 29),
+            DayOfWeek.SUNDAY),
+        new JdkKeys(
+            Map.of(Month.MAY, 1L),
+            Map.of(Year.of(2026), 2L),
+            Map.of(DayOfWeek.SUNDAY, 3L),
+            Map.of(date, 4L),
+            Map.of(new UUID(1, 2), 5L),
+            Map.of(euro, 6L)),
+        new WithSuccessor(Optional.of(300L)));
+  }
+
+  @ParameterizedTest
+  @MethodSource("portable")
+  void value_arrivesEqualInBothDirections(Object value) {
+    VerifyingCodec<Object> two = jackson2(value);
+    VerifyingCodec<Object> three = jackson3(value);
+
+    assertThat(three.decode(two.encode(value))).usingRecursiveComparison().isEqualTo(value);
+    assertThat(two.decode(three.encode(value))).usingRecursiveComparison().isEqualTo(value);
+    assertThat(new String(three.encode(value), UTF_8))
+        .as("a repeated request is a duplicate")
+        .isEqualTo(new String(two.encode(value), UTF_8));
+  }
+
+  /** Spring Boot compiles with {@code -parameters}, which lets Jackson find such a constructor. */
+  @Test
+  void beanWithASecondConstructor_isCreatedWithTheDefaultOne(@TempDir Path folder)
+      throws Exception {
+    Path source =
+        Files.writeString(
+            folder.resolve("Invoice.java"),
+            """
+            public class Invoice {
+              private long amount;
+              public Invoice() {}
+              public Invoice(long amount, String currency) { this.amount = amount * 100; }
+              public long getAmount() { return amount; }
+              public void setAmount(long cents) { amount = cents; }
+              public String getCurrency() { return "EUR"; }
+            }
+            """);
+    String[] options = {"-proc:none", "-parameters", "-cp", folder.toString(), source.toString()};
+    assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, options)).isZero();
+
+    try (var loader = new URLClassLoader(new URL[] {folder.toUri().toURL()})) {
+      var constructor = loader.loadClass("Invoice").getConstructor(long.class, String.class);
+      value_arrivesEqualInBothDirections(constructor.newInstance(7, "EUR"));
+    }
+  }
+
+  @JsonNaming(SnakeCaseStrategy.class)
+  record OnClass(Optional<Long> discountCents) {}
+
+  record OnNestedClass(Map<String, List<OnClass>> discounts) {}
+
+  @JsonNaming(SnakeCaseStrategy.class)
+  interface SnakeCase {}
+
+  record OnInterface(Optional<Long> discountCents) implements SnakeCase {}
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.CLASS)
+  interface Debit {}
+
+  @JsonNaming(SnakeCaseStrategy.class)
+  record Sepa(Optional<String> mandateId) implements Debit {}
+
+  record OnSubtype(Map<String, List<Debit>> debits) {}
+
+  @JacksonAnnotationsInside
+  @JsonNaming(SnakeCaseStrategy.class)
+  @Retention(RetentionPolicy.RUNTIME)
+  @interface Bundle {}
+
+  @Bundle
+  record InBundle(Optional<Long> discountCents) {}
+
+  @EnumNaming(EnumNamingStrategies.LowerCamelCaseStrategy.class)
+  enum Shipping {
+    NEXT_DAY
+  }
+
+  record OnEnum(Shipping shipping) {}
+
+  record OnMapKey(Map<Shipping, Long> prices) {}
+
+  record OnComponent(@JsonDeserialize(as = LinkedList.class) List<String> lines) {}
+
+  /** Jackson 2 stores this field only because of the annotations. */
+  @SuppressWarnings("UnusedVariable") // Jackson reads it
+  public static final class OnPrivateField {
+    public long cents = 1000;
+    @JsonSerialize @JsonDeserialize private @Nullable Long discount;
+  }
+
+  record OnAccessor(List<String> lines) {
+    @Override
+    @JsonSerialize(as = List.class)
+    public List<String> lines() {
+      return lines;
+    }
+  }
+
+  public static final class OnSetter {
+    private List<String> lines = List.of();
+
+    public List<String> getLines() {
+      return lines;
+    }
+
+    @JsonDeserialize(as = LinkedList.class)
+    public void setLines(List<String> value) {
+      lines = value;
+    }
+  }
+
+  public static final class OnParameter {
+    public final List<String> lines;
+
+    @JsonCreator
+    OnParameter(@JsonProperty("lines") @JsonDeserialize(as = LinkedList.class) List<String> lines) {
+      this.lines = lines;
+    }
+  }
+
+  @JsonDeserialize(builder = OnBuilder.Builder.class)
+  @tools.jackson.databind.annotation.JsonDeserialize(builder = OnBuilder.Builder.class)
+  public static final class OnBuilder {
+    public @Nullable Long discount;
+
+    @JsonPOJOBuilder(withPrefix = "")
+    public static final class Builder {
+      private final OnBuilder built = new OnBuilder();
+
+      public Builder discount(long cents) {
+        built.discount = cents;
+        return this;
+      }
+
+      public OnBuilder build() {
+        return built;
+      }
+    }
+  }
+
+  /** The successor is on another element, so it does not replace the annotation. */
+  @tools.jackson.databind.annotation.JsonDeserialize
+  record SuccessorElsewhere(@JsonDeserialize(as = LinkedList.class) List<String> lines) {}
+
+  static Stream<Arguments> ignoredAnnotations() {
+    Optional<Long> discount = Optional.of(300L);
+    var onPrivateField = new OnPrivateField();
+    onPrivateField.discount = 300L;
+    return Stream.of(
+        arguments(new OnClass(discount), "JsonNaming"),
+        arguments(new OnNestedClass(Map.of("a", List.of(new OnClass(discount)))), "JsonNaming"),
+        arguments(new OnInterface(discount), "JsonNaming"),
+        arguments(new OnSubtype(Map.of("a", List.of(new Sepa(Optional.of("m-1"))))), "JsonNaming"),
+        arguments(new InBundle(discount), "JsonNaming"),
+        arguments(new OnEnum(Shipping.NEXT_DAY), "EnumNaming"),
+        arguments(new OnMapKey(Map.of(Shipping.NEXT_DAY, 5L)), "EnumNaming"),
+        arguments(new OnComponent(List.of()), "JsonDeserialize"),
+        arguments(onPrivateField, "JsonDeserialize"),
+        arguments(new OnAccessor(List.of()), "JsonSerialize"),
+        arguments(new OnSetter(), "JsonDeserialize"),
+        arguments(new OnParameter(List.of()), "JsonDeserialize"),
+        arguments(new OnBuilder.Builder().discount(300).build(), "JsonPOJOBuilder"),
+        arguments(new SuccessorElsewhere(List.of()), "JsonDeserialize"));
+  }
+
+  @ParameterizedTest
+  @MethodSource("ignoredAnnotations")
+  void annotationOfJackson2_isRefusedByName(Object value, String annotation) {
+    byte[] stored = jackson2(value).encode(value);
+    VerifyingCodec<Object> three = jackson3(value);
+    String[] names = {
+      "@com.fasterxml.jackson.databind.annotation." + annotation,
+      "@tools.jackson.databind.annotation." + annotation,
+      JacksonUpgradeTest.class.getName()
+    };
+
+    assertThatThrownBy(() -> three.decode(stored)).hasMessageContainingAll(names);
+    assertThatThrownBy(() -> three.encode(value)).hasMessageContainingAll(names);
+    assertThatThrownBy(() -> three.decode(stored)).as("again").hasMessageContainingAll(names);
+  }
+
+  private static VerifyingCodec<Object> jackson2(Object value) {
+    return new VerifyingCodec<>(typeOf(value), new Jackson2Codec<>(typeOf(value)));
+  }
+
+  private static VerifyingCodec<Object> jackson3(Object value) {
+    return new VerifyingCodec<>(typeOf(value), new Jackson3Codec<>(typeOf(value)));
+  }
+
+  @SuppressWarnings("unchecked") // each codec gets only this value
+  private static Class<Object> typeOf(Object value) {
+    return (Class<Object>) value.getClass();
+  }
+}
