@@ -7,6 +7,7 @@ import static org.springframework.security.config.Customizer.withDefaults;
 
 import dev.handofffence.Encryption;
 import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkState;
 import java.io.IOException;
 import java.net.CookieManager;
 import java.net.URI;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.ds.PGSimpleDataSource;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
 import org.springframework.boot.SpringApplication;
@@ -40,15 +42,20 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.core.annotation.Order;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
 import org.springframework.security.config.annotation.web.configuration.EnableWebSecurity;
+import org.springframework.security.config.http.SessionCreationPolicy;
 import org.springframework.security.core.userdetails.User;
 import org.springframework.security.core.userdetails.UserDetails;
 import org.springframework.security.core.userdetails.UserDetailsService;
 import org.springframework.security.provisioning.InMemoryUserDetailsManager;
 import org.springframework.security.web.SecurityFilterChain;
+import org.springframework.security.web.csrf.CookieCsrfTokenRepository;
+import org.springframework.security.web.csrf.XorCsrfTokenRequestAttributeHandler;
+import org.springframework.security.web.servlet.util.matcher.PathPatternRequestMatcher;
 
 /** Tests the console with Spring Security, restricted roles and a context path. */
 class ConsoleTest {
@@ -56,6 +63,7 @@ class ConsoleTest {
   private static final TestDatabase DATABASE = TestDatabase.empty();
   private static final String BASE = "/shop/admin/fence";
   private static final String ANONYMOUS = "";
+  private static final String SETUP = "X-Setup";
   private static final Pattern HIDDEN_FIELD =
       Pattern.compile("<input type=\"hidden\" name=\"([^\"]*)\" value=\"([^\"]*)\">");
 
@@ -63,6 +71,11 @@ class ConsoleTest {
 
   private final HttpClient httpClient =
       HttpClient.newBuilder().cookieHandler(new CookieManager()).build();
+
+  /**
+   * The headers of every request. {@link #SETUP} selects one of the application's filter chains.
+   */
+  private final Map<String, String> headers = new HashMap<>();
 
   /**
    * An application in which Spring Security permits all requests, so that only the console's own
@@ -80,9 +93,52 @@ class ConsoleTest {
     }
 
     @Bean
+    @Order(1)
+    SecurityFilterChain stateless(HttpSecurity http) throws Exception {
+      return statelessLogin(http, "stateless").build();
+    }
+
+    @Bean
+    @Order(2)
+    SecurityFilterChain statelessWithExemption(HttpSecurity http) throws Exception {
+      return exemptConsole(statelessLogin(http, "stateless, exempt")).build();
+    }
+
+    @Bean
+    @Order(3)
+    SecurityFilterChain defaultWithExemption(HttpSecurity http) throws Exception {
+      return exemptConsole(login(http, "exempt")).build();
+    }
+
+    private static HttpSecurity login(HttpSecurity http, String setup) throws Exception {
+      return http.securityMatcher(request -> setup.equals(request.getHeader(SETUP)))
+          .httpBasic(withDefaults());
+    }
+
+    /** Accepts only the cookie's own value as the token, which a script would send. */
+    private static HttpSecurity statelessLogin(HttpSecurity http, String setup) throws Exception {
+      return login(http, setup)
+          .sessionManagement(
+              sessions -> sessions.sessionCreationPolicy(SessionCreationPolicy.STATELESS))
+          .csrf(
+              csrf ->
+                  csrf.csrfTokenRepository(CookieCsrfTokenRepository.withHttpOnlyFalse())
+                      .csrfTokenRequestHandler(new XorCsrfTokenRequestAttributeHandler()::handle));
+    }
+
+    private static HttpSecurity exemptConsole(HttpSecurity http) throws Exception {
+      var console = PathPatternRequestMatcher.withDefaults().matcher("/admin/fence/**");
+      http.csrf(csrf -> csrf.ignoringRequestMatchers(console));
+      return http;
+    }
+
+    @Bean
     UserDetailsService users() {
       return new InMemoryUserDetailsManager(
-          user("anna", "PAYMENTS"), user("vera", "SUPPORT"), user("carl", "CUSTOMER"));
+          user("anna", "PAYMENTS"),
+          user("dora", "DIRECTORS"),
+          user("vera", "SUPPORT"),
+          user("carl", "CUSTOMER"));
     }
 
     private static UserDetails user(String name, String role) {
@@ -134,6 +190,60 @@ class ConsoleTest {
     assertThat(post("anna", "/work/" + work, form).statusCode())
         .as("the CSRF filter is active")
         .isEqualTo(403);
+  }
+
+  @Test
+  void statelessCsrfSetup_refusesActionsWithoutTheExemption() {
+    headers.put(SETUP, "stateless");
+    String page = "/work/" + enqueue("order-2");
+
+    assertThat(get("anna", page).statusCode()).isEqualTo(200);
+    assertThat(post("anna", page, form(get("anna", page))).statusCode()).isIn(401, 403);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"stateless, exempt", "exempt"})
+  void exemptPath_acceptsOnlyTheConsolesOwnForms(String setup) {
+    headers.put(SETUP, setup);
+    String page = "/work/" + enqueue(setup);
+    String otherPage = "/work/" + enqueue(setup + " 2");
+    Map<String, String> form = form(post("anna", page, form(get("anna", page))));
+    form.put("understood", "yes");
+    Map<String, String> forged = new HashMap<>(form);
+    forged.put("token", "guessed");
+
+    assertRefused(post("anna", page, Map.of("action", "cancel", "confirm", "harmless")));
+    assertRefused(post("anna", page, forged));
+    assertRefused(post("dora", page, form));
+    assertRefused(post("anna", otherPage, form));
+    for (var origin :
+        Map.of("Sec-Fetch-Site", "cross-site", "Origin", "https://example.net").entrySet()) {
+      headers.put(origin.getKey(), origin.getValue());
+      assertRefused(post("anna", page, form));
+      headers.remove(origin.getKey());
+    }
+    assertThat(get("vera", page).body()).doesNotContain("ordered by mistake");
+
+    assertThat(post("anna", page, form).statusCode()).isEqualTo(303);
+
+    Map<String, String> retry = form(get("anna", page));
+    retry.putAll(Map.of("action", "retry", "includeCanceled", "yes"));
+    retry = form(post("anna", page, retry));
+    retry.putAll(Map.of("action", "retry", "reason", "wanted after all", "understood", "yes"));
+    assertThat(post("anna", page, retry).statusCode()).isEqualTo(303);
+    post("anna", page, form);
+    assertThat(get("vera", page).body())
+        .as("a replayed form does not cancel the job again")
+        .containsOnlyOnce("anna: ordered by mistake");
+    assertThat(
+            application.getBean(WorkQueue.class).find(Ping.CONTRACT, setup).orElseThrow().state())
+        .isEqualTo(WorkState.READY);
+  }
+
+  /** Asserts that the console itself has refused a form. */
+  private static void assertRefused(HttpResponse<String> response) {
+    assertThat(response.statusCode()).isEqualTo(403);
+    assertThat(response.body()).contains(BASE + "/console.css");
   }
 
   @Test
@@ -247,6 +357,7 @@ class ConsoleTest {
 
   private HttpResponse<String> send(HttpRequest.Builder request, String user, String path) {
     String port = application.getEnvironment().getProperty("local.server.port");
+    headers.forEach(request::header);
     if (!user.equals(ANONYMOUS)) {
       String credentials =
           Base64.getEncoder().encodeToString((user + ":" + user).getBytes(StandardCharsets.UTF_8));
