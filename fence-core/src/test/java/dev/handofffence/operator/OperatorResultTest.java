@@ -71,10 +71,12 @@ class OperatorResultTest {
   void preview_warnsAboutASuccessWithNeitherAResultNorAReference() {
     run(TEXT, WorkExit.ambiguous("timeout"));
 
-    assertThat(warning(Evidence.applied(null))).contains("impossible to refund");
-    assertThat(warning(Evidence.applied("po_1"))).doesNotContain("refund");
-    assertThat(warning(Evidence.<String>applied(null).reference("po_1"))).doesNotContain("refund");
-    assertThat(warning(Evidence.ruledOut())).doesNotContain("refund");
+    assertThat(warning(Evidence.applied(null)))
+        .contains("impossible to find", "go back")
+        .doesNotContain("refund", "order", "paid", "receipt");
+    assertThat(warning(Evidence.applied("po_1"))).doesNotContain("go back");
+    assertThat(warning(Evidence.<String>applied(null).reference("po_1"))).doesNotContain("go back");
+    assertThat(warning(Evidence.ruledOut())).doesNotContain("go back");
 
     assertChangedOne(operator.resolve(JOB, Evidence.ruledOut(), TICKET));
     CommandResult correction = operator.dryRun().correct(JOB, Evidence.applied(null), TICKET);
@@ -91,7 +93,7 @@ class OperatorResultTest {
       store.queue().reportOutcome(TEXT, "po_1", Evidence.rejected("returned"));
     }
 
-    assertThat(warning(Evidence.applied(null))).doesNotContain("refund");
+    assertThat(warning(Evidence.applied(null))).doesNotContain("go back");
     assertChangedOne(operator.resolve(JOB, Evidence.applied(null), TICKET));
     assertThat(store.queue().find(TEXT, "january").orElseThrow().reference()).contains("po_1");
   }

@@ -136,7 +136,7 @@ class EffectCommandsTest {
     assertThat(change("resolve --all --not-applied --dry-run").err())
         .contains("charged or paid twice");
     assertThat(change("resolve --all --rejected declined --dry-run").err())
-        .contains("a paid order as unpaid");
+        .contains("as for a real rejection");
     assertThat(change("cancel --all --dry-run").err()).contains("may never be charged");
   }
 

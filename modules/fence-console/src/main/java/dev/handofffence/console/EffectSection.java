@@ -4,10 +4,12 @@ import dev.handofffence.WorkState;
 import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.LookupView;
+import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.WorkContent;
 import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkView;
 import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
 import java.util.Optional;
 import java.util.Set;
 
@@ -75,6 +77,16 @@ record EffectSection(
         : "The job finished without an effect.";
   }
 
+  /** Explains the code {@code lease_expired} if the latest attempt ended with it. */
+  private String describeLostWorker() {
+    return details.permits().stream()
+        .max(Comparator.comparingInt(PermitView::attempt))
+        .filter(latest -> latest.code().equals(Optional.of("lease_expired")))
+        .flatMap(PermitView::handedOffAt)
+        .map(any -> "The worker stopped responding after it was cleared to send. ")
+        .orElse("");
+  }
+
   private String describeEffect() {
     WorkState state = details.work().state();
     if (details.work().isPurged()) {
@@ -91,7 +103,8 @@ record EffectSection(
           switch (state) {
             case LEASED -> "An attempt is in progress.";
             case PENDING -> "The provider accepted the request and will report the outcome later.";
-            case READY, SUSPENDED -> "A request may have reached the provider.";
+            case READY, SUSPENDED ->
+                describeLostWorker() + "A request may have reached the provider.";
             case FAILED, CANCELED ->
                 "A late report, a failover or a restore has made the job's outcome ambiguous. Check with the provider, then record the outcome.";
             case SUCCEEDED ->
