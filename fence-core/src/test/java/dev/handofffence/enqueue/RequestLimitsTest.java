@@ -169,6 +169,7 @@ class RequestLimitsTest {
         "delay cannot be combined");
     assertInvalid(() -> request.header("h", "x".repeat(1_001)), "header value length");
     assertInvalid(() -> request.header("h", "a\0"), "NUL");
+    assertInvalid(() -> request.header("h", "Thanks \ud83d"), "unpaired surrogate");
     assertInvalid(
         () -> RetryPolicy.maxAttempts(0), "maxAttempts must be between 1 and 1,000,000, but was 0");
   }
