@@ -17,7 +17,7 @@ import org.springframework.core.task.VirtualThreadTaskExecutor;
  *     reports, or to 10 if the DataSource does not unwrap to a known pool.
  * @param virtualThreads Whether to run executors and reconcilers on virtual threads. Requires Java
  *     21.
- * @param name Worker name shown to operators. Defaults to the process ID.
+ * @param name Worker name shown to operators. Defaults to the process ID and HOSTNAME.
  * @param useNotifications Whether LISTEN/NOTIFY wakes an idle worker. Set it to false behind a
  *     connection pooler in transaction mode. Defaults to true.
  * @param heartbeatInterval Time between heartbeats. Defaults to 5 s.
