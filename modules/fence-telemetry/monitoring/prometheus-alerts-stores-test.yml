@@ -21,7 +21,7 @@ tests:
           - exp_labels: {severity: page, store: us}
             exp_annotations:
               summary: "Store us: No healthy worker is reporting"
-              description: &noJob "No job is running. Check that the application is up and that Prometheus scrapes it."
+              description: &noJob "No job is running. Check that the application is up, that its workers are not drained, and that Prometheus scrapes it."
   - name: If only a process that enqueues is left, each store pages once for each rule
     interval: 1m
     input_series:

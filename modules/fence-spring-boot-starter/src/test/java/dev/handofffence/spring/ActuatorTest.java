@@ -5,17 +5,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkerAdmin;
 import dev.handofffence.spring.ShopApplication.Bank;
 import dev.handofffence.spring.ShopApplication.Orders;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -39,6 +44,7 @@ class ActuatorTest {
           "fence_gauges_age_seconds",
           "fence_queue_lag_seconds",
           "fence_worker_healthy",
+          "fence_worker_draining",
           "fence_worker_stuck",
           "fence_worker_utilization",
           "fence_attempts_total",
@@ -82,12 +88,15 @@ class ActuatorTest {
   }
 
   private static String get(String path) {
+    return response(path).body();
+  }
+
+  private static HttpResponse<String> response(String path) {
     String port = application.getEnvironment().getProperty("local.server.port");
     URI address = URI.create("http://localhost:" + port + "/actuator/" + path);
     try {
       return HttpClient.newHttpClient()
-          .send(HttpRequest.newBuilder(address).build(), BodyHandlers.ofString())
-          .body();
+          .send(HttpRequest.newBuilder(address).build(), BodyHandlers.ofString());
     } catch (IOException e) {
       throw new AssertionError(e);
     } catch (InterruptedException e) {
@@ -113,6 +122,32 @@ class ActuatorTest {
           assertThat(fence.at("/details/state").asText()).isEqualTo("HEALTHY");
         });
     assertThat(get("health/liveness")).contains("UP").doesNotContain("fence");
+  }
+
+  @Test
+  void drainedWorker_leavesTheApplicationInService() {
+    WorkerAdmin workers = application.getBean(WorkOperator.class).workers();
+    awaitWorkerState("HEALTHY");
+    UUID worker = workers.list().get(0).workerId();
+
+    workers.drain(worker, AuditInfo.reason("test"));
+    try {
+      awaitWorkerState("DRAINING");
+
+      assertThat(response("health").statusCode()).isEqualTo(200);
+      assertThat(samples())
+          .containsEntry("fence_worker_healthy", 0.0)
+          .containsEntry("fence_worker_draining", 1.0);
+    } finally {
+      workers.resume(worker, AuditInfo.reason("test"));
+    }
+  }
+
+  private static void awaitWorkerState(String state) {
+    Eventually.that(
+        () ->
+            assertThat(json("health").at("/components/fence/details/state").asText())
+                .isEqualTo(state));
   }
 
   /** Returns the library's Prometheus samples, keyed by name and labels. */

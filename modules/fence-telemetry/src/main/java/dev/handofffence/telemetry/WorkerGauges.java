@@ -6,12 +6,15 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
  * The gauges of a process's workers. They report the worst worker, so that a healthy one hides no
- * other. The caller synchronizes {@link #add} and {@link #close}.
+ * other. A draining worker is left out of the health, unless all are draining. The caller
+ * synchronizes {@link #add} and {@link #close}.
  */
 final class WorkerGauges implements AutoCloseable {
 
@@ -32,7 +35,11 @@ final class WorkerGauges implements AutoCloseable {
       register(
           WorkMetrics.HEALTHY,
           "1 if the worker is healthy, otherwise 0",
-          () -> health().allMatch(WorkerHealth::isHealthy) ? 1 : 0);
+          () -> activeStates().equals(Set.of(WorkerHealth.State.HEALTHY)) ? 1 : 0);
+      register(
+          WorkMetrics.DRAINING,
+          "1 if the worker is draining, otherwise 0",
+          () -> activeStates().isEmpty() ? 1 : 0);
       register(
           WorkMetrics.STUCK,
           "Attempts that are still running after their lease has ended",
@@ -51,6 +58,14 @@ final class WorkerGauges implements AutoCloseable {
 
   private Stream<WorkerHealth> health() {
     return workers.stream().map(Worker::health);
+  }
+
+  /** Returns the states of the workers that are not draining. */
+  private Set<WorkerHealth.State> activeStates() {
+    return health()
+        .map(WorkerHealth::state)
+        .filter(state -> state != WorkerHealth.State.DRAINING)
+        .collect(Collectors.toSet());
   }
 
   private static double utilization(WorkerHealth health) {

@@ -11,6 +11,7 @@ import io.micrometer.core.instrument.config.MeterFilter;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -125,6 +126,22 @@ class SeveralStoresTest {
 
     metrics.watch(new StubWorker());
     assertThat(registry.scrape()).contains("fence_worker_healthy 1.0");
+  }
+
+  @Test
+  void drainedWorker_countsOnlyIfAllAreDrained() {
+    Worker first = new StubWorker();
+    Worker second = new StubWorker();
+    metricsOn(registry).watch(first).watch(second);
+
+    first.drain(Duration.ZERO);
+    assertThat(registry.scrape()).contains("fence_worker_healthy 1.0", "fence_worker_draining 0.0");
+
+    second.drain(Duration.ZERO);
+    assertThat(registry.scrape()).contains("fence_worker_healthy 0.0", "fence_worker_draining 1.0");
+
+    second.close();
+    assertThat(registry.scrape()).contains("fence_worker_healthy 0.0", "fence_worker_draining 0.0");
   }
 
   @Test

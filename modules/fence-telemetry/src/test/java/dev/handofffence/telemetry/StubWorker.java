@@ -27,6 +27,7 @@ final class StubWorker implements Worker, WorkerHealth {
 
   @Override
   public boolean drain(Duration timeout) {
+    state = State.DRAINING;
     return true;
   }
 
