@@ -13,7 +13,6 @@ import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.internal.store.StoredValues;
 import dev.handofffence.internal.store.StoredWork;
 import dev.handofffence.internal.store.WorkReader;
-import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -79,26 +78,27 @@ record CompletionEvent(
             work.providerKey(),
             work.payload(),
             outcome.result());
+    var identity =
+        new StoredWork.Identity(
+            work.claim().workId(),
+            work.providerKey(),
+            work.claim().scope(),
+            work.key(),
+            work.headers());
+    var status =
+        StoredWork.Status.of(
+            WorkState.SUCCEEDED, Effect.YES, work.claim().attempt(), outcome.reference());
     Snapshot job =
         new Snapshot() {
           @Override
           public <P, R> Work<P, R> decode(WorkContract<P, R> contract) {
             return new StoredWork<>(
-                work.claim().workId(),
-                work.providerKey(),
-                work.claim().scope(),
-                work.key(),
+                identity,
+                status,
                 () ->
                     WorkReader.payload(
                         contract, row.version(), row.payloadFormat(), values.openPayload()),
-                WorkState.SUCCEEDED,
-                Effect.YES,
-                () -> WorkReader.result(contract, row.resultFormat(), values),
-                /* code= */ Optional.empty(),
-                work.claim().attempt(),
-                /* dueAt= */ Optional.empty(),
-                work.headers(),
-                Optional.ofNullable(outcome.reference()));
+                () -> WorkReader.result(contract, row.resultFormat(), values));
           }
         };
     return new CompletionEvent(
