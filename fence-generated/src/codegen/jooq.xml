@@ -3,9 +3,8 @@
   <logging>WARN</logging>
   <onUnused>FAIL</onUnused>
   <generator>
-    <name>dev.handofffence.codegen.MigratedSchemaGenerator</name>
     <database>
-      <name>org.jooq.meta.postgres.PostgresDatabase</name>
+      <name>dev.handofffence.codegen.MigratedDatabase</name>
       <properties>
         <property><key>flyway.locations</key><value>filesystem:../db/migrations</value></property>
         <property><key>flyway.schemas</key><value>durable</value></property>
@@ -13,7 +12,7 @@
       <inputSchema>durable</inputSchema>
       <forcedTypes>
         <forcedType>
-          <name>instant</name><!-- in a Turkish locale, jOOQ does not find INSTANT -->
+          <name>instant</name>
           <includeTypes>(?i:timestamp with time zone|timestamptz)</includeTypes>
         </forcedType>
         <forcedType>

@@ -2,7 +2,7 @@ package dev.handofffence.shop;
 
 import static dev.handofffence.shop.db.Tables.PAYOUT_AUTHORITY;
 
-import dev.handofffence.shop.db.durable.Routines;
+import dev.handofffence.store.DurableSql;
 import org.jooq.DSLContext;
 
 /** Authorizes and revokes the payouts of one scope's sellers, under row-level security. */
@@ -11,7 +11,7 @@ record Sellers(DSLContext dsl, String scope) {
   void add(int seller) {
     dsl.transaction(
         tx -> {
-          Routines.setScope(tx, scope);
+          DurableSql.setScope(tx, scope);
           tx.dsl().insertInto(PAYOUT_AUTHORITY).values(scope, seller, true).execute();
         });
   }
@@ -19,7 +19,7 @@ record Sellers(DSLContext dsl, String scope) {
   void revoke(int seller) {
     dsl.transaction(
         tx -> {
-          Routines.setScope(tx, scope);
+          DurableSql.setScope(tx, scope);
           int updated =
               tx.dsl()
                   .update(PAYOUT_AUTHORITY)

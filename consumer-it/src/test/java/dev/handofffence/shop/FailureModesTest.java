@@ -4,7 +4,7 @@ import static dev.handofffence.shop.ShopDatabase.CUSTOMER_1;
 
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
-import dev.handofffence.shop.db.durable.Routines;
+import dev.handofffence.store.DurableSql;
 import dev.handofffence.test.FakeProvider;
 import dev.handofffence.test.FenceTest;
 import dev.handofffence.test.TestWorker;
@@ -74,7 +74,7 @@ class FailureModesTest {
       Function<PayoutProvider, WorkDefinition<Payout, String>> job) {
     db.transaction(
         tx -> {
-          Routines.setScope(tx, "default");
+          DurableSql.setScope(tx, "default");
           tx.dsl()
               .execute(
                   "insert into payout_authority values ('default', 1, true) on conflict do nothing");

@@ -13,6 +13,7 @@ import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -47,6 +48,7 @@ class GettingStartedRail {
   void tutorial_chargesACardWithMaven() throws Exception {
     configureRepository();
     followTutorial(command -> command);
+    assertUnchangedBuildsCompileNothing();
     testTutorial(command -> command, "target/surefire-reports");
   }
 
@@ -61,6 +63,22 @@ class GettingStartedRail {
                 ? gradle + (command.endsWith("generate-sources") ? "jooqCodegen" : "run")
                 : command);
     testTutorial(command -> command.replace("mvn ", gradle), "build/test-results/test");
+  }
+
+  /** The second build skips generation as in docs/operations/migrations.md, so needs no server. */
+  private void assertUnchangedBuildsCompileNothing() throws Exception {
+    Path type = folder.resolve("target/classes/shop/db/Tables.class");
+    FileTime compiled = Files.getLastModifiedTime(type);
+    run("mvn -q compile", Map.of());
+
+    Path pom = folder.resolve("pom.xml");
+    String element = excerpt("migrations.md", "`(?<xml><skip>.*?)`", "xml");
+    Files.writeString(pom, Files.readString(pom).replace("<generator>", element + "<generator>"));
+    run(
+        "mvn -q compile " + excerpt("migrations.md", "`(?<option>\"-Djooq.*?)`", "option"),
+        Map.of("FENCE_CODEGEN_URL", "no server"));
+
+    assertThat(Files.getLastModifiedTime(type)).isEqualTo(compiled);
   }
 
   /** Reads the report, because a build that finds no test can still pass. */

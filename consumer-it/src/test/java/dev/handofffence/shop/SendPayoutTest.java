@@ -23,7 +23,7 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkOperator;
-import dev.handofffence.shop.db.durable.Routines;
+import dev.handofffence.store.DurableSql;
 import dev.handofffence.test.FakeProvider;
 import dev.handofffence.test.TestWorker;
 import java.sql.Connection;
@@ -243,7 +243,7 @@ class SendPayoutTest {
       DSLContext session = DSL.using(connection, SQLDialect.POSTGRES);
       session.transaction(
           tx -> {
-            Routines.setScope(tx, OTHER_SCOPE);
+            DurableSql.setScope(tx, OTHER_SCOPE);
             assertThat(visibleScopes(tx.dsl())).containsExactly(OTHER_SCOPE);
           });
 
@@ -264,7 +264,7 @@ class SendPayoutTest {
                         .runtime()
                         .transaction(
                             tx -> {
-                              Routines.setScope(tx, OTHER_SCOPE);
+                              DurableSql.setScope(tx, OTHER_SCOPE);
                               fence.execute(tx);
                               seen.addAll(visibleScopes(tx.dsl()));
                             }))
@@ -286,7 +286,7 @@ class SendPayoutTest {
     admin.transaction(
         tx -> {
           tx.dsl().execute("SET LOCAL track_functions = pl; SET LOCAL ROLE " + RUNTIME);
-          Routines.setScope(tx, "t7");
+          DurableSql.setScope(tx, "t7");
 
           assertThat(tx.dsl().fetchCount(PAYOUT_AUTHORITY)).isEqualTo(50);
           assertThat(
@@ -310,7 +310,7 @@ class SendPayoutTest {
         .runtime()
         .transaction(
             tx -> {
-              Routines.setScope(tx, SCOPE);
+              DurableSql.setScope(tx, SCOPE);
               assertThat(tx.dsl().fetchValues(PAYOUT_AUTHORITY.SCOPE_ID)).containsExactly(SCOPE);
               var insert =
                   tx.dsl().insertInto(PAYOUT_LEDGER).values(OTHER_SCOPE, KEY, UUID.randomUUID());

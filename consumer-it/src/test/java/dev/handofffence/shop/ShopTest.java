@@ -3,13 +3,13 @@ package dev.handofffence.shop;
 import static dev.handofffence.shop.ShopDatabase.CUSTOMER_1;
 import static dev.handofffence.shop.ShopDatabase.CUSTOMER_2;
 import static dev.handofffence.shop.db.Tables.ORDERS;
-import static dev.handofffence.shop.db.durable.Tables.WORK_STATUS;
+import static dev.handofffence.store.DurableSql.WORK_STATUS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import dev.handofffence.WorkState;
-import dev.handofffence.shop.db.durable.Routines;
+import dev.handofffence.store.DurableSql;
 import dev.handofffence.worker.Worker;
 import java.io.IOException;
 import java.util.List;
@@ -176,7 +176,7 @@ class ShopTest {
     var payments =
         shop.db.transactionResult(
             tx -> {
-              Routines.setScope(tx, "default");
+              DurableSql.setScope(tx, "default");
               return tx.dsl()
                   .select(ORDERS.ID, payment.field(WORK_STATUS.STATE))
                   .from(ORDERS)

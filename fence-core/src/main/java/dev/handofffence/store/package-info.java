@@ -1,5 +1,6 @@
 /**
- * Store administration. The entry point is {@link dev.handofffence.store.WorkStore}.
+ * Store administration. The entry point is {@link dev.handofffence.store.WorkStore}. To query jobs
+ * with jOOQ, use {@link dev.handofffence.store.DurableSql}.
  *
  * <p>The package {@link dev.handofffence} says which interfaces applications may implement.
  */

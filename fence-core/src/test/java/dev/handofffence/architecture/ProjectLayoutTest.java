@@ -57,6 +57,12 @@ class ProjectLayoutTest {
         "fence-generated/src/codegen/jooq.xml", "//property[value='filesystem:../db/migrations']");
   }
 
+  /** jOOQ changes the case of names in the default locale, and a Turkish capital i has a dot. */
+  @Test
+  void generatedNames_doNotDependOnTheLocale() {
+    assertThat(REPOSITORY.resolve(".mvn/jvm.config")).content().contains("-Duser.language=en");
+  }
+
   @ParameterizedTest
   @ValueSource(strings = {"modules/fence-postgres", "modules/fence-codegen"})
   void generator_isCompiledByGenerateSources(String module) throws Exception {

@@ -1,8 +1,6 @@
 package dev.handofffence.codegen;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.JarURLConnection;
 import java.net.URISyntaxException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -48,16 +46,9 @@ final class ProjectClassLoader extends URLClassLoader {
     return url.getProtocol().equals("file") && outputs.stream().anyMatch(fileOf(url)::startsWith);
   }
 
-  /** Returns the file or directory of a resource, or the jar that contains it. */
-  static Path fileOf(URL resource) {
+  private static Path fileOf(URL resource) {
     try {
-      URL file =
-          resource.openConnection() instanceof JarURLConnection jar
-              ? jar.getJarFileURL()
-              : resource;
-      return Path.of(file.toURI());
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+      return Path.of(resource.toURI());
     } catch (URISyntaxException e) {
       throw new IllegalStateException("Cannot locate " + resource, e);
     }

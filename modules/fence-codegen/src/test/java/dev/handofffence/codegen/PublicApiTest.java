@@ -11,6 +11,6 @@ class PublicApiTest {
 
   @Test
   void api_matchesSnapshot() throws Exception {
-    PublicApi.verifySnapshot(MigratedSchemaGenerator.class);
+    PublicApi.verifySnapshot(MigratedDatabase.class);
   }
 }

@@ -10,6 +10,6 @@ class ReachabilityTest {
 
   @Test
   void everyMethodAndField_isReachableFromThePublicApi() throws Exception {
-    Reachability.verify(MigratedSchemaGenerator.class);
+    Reachability.verify(MigratedDatabase.class);
   }
 }

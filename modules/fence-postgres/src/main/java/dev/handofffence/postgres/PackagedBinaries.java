@@ -43,7 +43,7 @@ public final class PackagedBinaries {
   }
 
   /** Returns the archive for this platform, if the class path has one. */
-  public static Optional<URL> archive() {
+  private static Optional<URL> archive() {
     String platform = system() + (isArm() ? "-arm_64" : "-x86_64");
     List<String> candidates = new ArrayList<>();
     if (isAlpine()) {

@@ -2,7 +2,10 @@ package dev.handofffence.codegen;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.handofffence.postgres.LocalPostgres;
+import dev.handofffence.postgres.LocalPostgres.Authentication;
 import dev.handofffence.testing.FutureMigrations;
 import dev.handofffence.testing.SourceFiles;
 import java.io.File;
@@ -12,23 +15,28 @@ import java.net.URLClassLoader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jooq.SQLDialect;
 import org.jooq.codegen.GenerationTool;
+import org.jooq.codegen.JavaGenerator;
+import org.jooq.codegen.JavaWriter;
+import org.jooq.codegen.KotlinGenerator;
+import org.jooq.impl.DSL;
+import org.jooq.meta.TableDefinition;
 import org.jooq.meta.jaxb.Configuration;
 import org.jooq.meta.jaxb.Database;
-import org.jooq.meta.jaxb.ForcedType;
 import org.jooq.meta.jaxb.Generate;
 import org.jooq.meta.jaxb.Generator;
 import org.jooq.meta.jaxb.Logging;
 import org.jooq.meta.jaxb.OnError;
 import org.jooq.meta.jaxb.Property;
-import org.jooq.meta.jaxb.SyntheticIdentityType;
-import org.jooq.meta.jaxb.SyntheticObjectsType;
 import org.jooq.meta.jaxb.Target;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -36,27 +44,38 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the code generator on a sample Maven module in a temporary directory. */
 @Timeout(600)
-class MigratedSchemaGeneratorTest {
+class MigratedDatabaseTest {
+
+  private static final String PLACE =
+      "format('<%s>', current_setting('data_directory') || '/postmaster.pid')";
 
   @TempDir Path module;
 
   private final Map<String, String> settings =
       new HashMap<>(Map.of("flyway.placeholders.owner", "shop"));
-  private String inputSchema = "public";
-  private Consumer<Database> changes = database -> {};
+  private String inputSchema = "";
+  private Class<? extends JavaGenerator> generator = JavaGenerator.class;
   private Path migrations;
   private Path generated;
 
-  /** Generates the types of a module. jOOQ needs a new JVM for another default locale. */
-  static final class Build {
-    public static void main(String[] args) throws Exception {
-      var test = new MigratedSchemaGeneratorTest();
-      test.module = Path.of(args[0]);
-      test.generate();
+  /** An application's generator, which adds a member to each record. */
+  public static final class OwnGenerator extends JavaGenerator {
+    @Override
+    protected void generateRecordClassFooter(TableDefinition table, JavaWriter out) {
+      out.println("public static final String SOURCE = \"%s\";", table.getName());
+    }
+  }
+
+  /** Fails while the database is open, and says where it is. */
+  public static final class FailingGenerator extends JavaGenerator {
+    @Override
+    public void generate(org.jooq.meta.Database database) {
+      throw new IllegalStateException(database.create().fetchValue("SELECT " + PLACE).toString());
     }
   }
 
@@ -75,19 +94,45 @@ class MigratedSchemaGeneratorTest {
   }
 
   @Test
-  void types_coverTheApplicationSchemaAndThePublicSqlApiInAnyLocale() throws Exception {
-    generateInAnotherJvm(System.getProperty("java.class.path"));
+  void subclassOfJavaGenerator_generatesOnlyTheApplicationsTypes() throws Exception {
+    generator = OwnGenerator.class;
 
-    assertThat(generated.resolve("tables/Paid.java")).content().contains(" PAID ", "UUID> ID ");
-    assertThat(generated.resolve("tables/records/PaidRecord.java")).content().contains("getId()");
-    assertThat(generated.resolve("durable/tables/WorkStatus.java"))
-        .content()
-        .contains(" WORK_ID ", "Instant>");
+    generate();
+
+    assertThat(generatedFileNames(""))
+        .containsExactly(
+            "DefaultCatalog.java", "Keys.java", "Public.java", "Tables.java", "tables");
     assertThat(generatedFileNames("tables")).containsExactly("Orders.java", "Paid.java", "records");
-    assertThat(generatedFileNames("durable/tables")).containsExactly("WorkStatus.java", "records");
-    assertThat(generatedFileNames("durable/routines")).containsExactly("SetScope.java");
-    assertThat(Files.readString(generated.resolve("durable/tables/WorkStatus.java")))
-        .contains("TableField<WorkStatusRecord, WorkState> STATE");
+    assertThat(generated.resolve("tables/Paid.java")).content().contains(" PAID ", "UUID> ID ");
+    assertThat(generated.resolve("tables/records/PaidRecord.java"))
+        .content()
+        .contains("getId()", "SOURCE = \"paid\"");
+  }
+
+  @Test
+  @Tag("slow")
+  void kotlinGenerator_generatesKotlin() throws Exception {
+    generator = KotlinGenerator.class;
+
+    generate();
+
+    assertThat(generatedFileNames("tables"))
+        .containsExactly("Orders.kt", "Paid.kt", "records", "references");
+    assertThat(generated.resolve("tables/Orders.kt"))
+        .content()
+        .contains("val ID: TableField<OrdersRecord, UUID?>");
+  }
+
+  @Test
+  @Tag("slow")
+  void withoutAnInputSchema_eachSchemaOfTheApplicationIsGenerated() throws Exception {
+    Files.writeString(
+        migrations.resolve("V2__billing.sql"),
+        "CREATE SCHEMA billing CREATE TABLE invoice (id integer)");
+
+    generate();
+
+    assertThat(generatedFileNames("")).containsExactly("DefaultCatalog.java", "billing", "public_");
   }
 
   @Test
@@ -107,15 +152,17 @@ class MigratedSchemaGeneratorTest {
   }
 
   private void generateInAnotherJvm(String classPath) throws Exception {
+    Path file =
+        Files.writeString(
+            module.resolve("jooq.xml"), "<configuration>" + configuration() + "</configuration>");
     Process build =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
-                "-Duser.language=tr", // the capital of i is not I
                 "-cp",
                 classPath,
-                Build.class.getName(),
-                module.toString())
+                GenerationTool.class.getName(),
+                file.toString())
             .redirectErrorStream(true)
             .start();
     String output = new String(build.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
@@ -123,51 +170,72 @@ class MigratedSchemaGeneratorTest {
     assertThat(build.waitFor()).as("%s", output).isZero();
   }
 
+  /** A compiler decides by the time of modification. */
   @Test
   @Tag("slow")
-  void types_areRegeneratedOnlyAfterAChange() throws Exception {
+  void files_areRewrittenOnlyAfterAChange() throws Exception {
+    FileTime longAgo = FileTime.fromMillis(0);
     generate();
-    Path orders = generated.resolve("tables/Orders.java");
-    Files.writeString(orders, "not regenerated");
+    List<Path> files = SourceFiles.in(generated, "");
+    for (Path file : files) {
+      Files.setLastModifiedTime(file, longAgo);
+    }
 
     generate();
-    assertThat(orders).hasContent("not regenerated");
+    assertThat(SourceFiles.in(generated, ""))
+        .isNotEmpty()
+        .isEqualTo(files)
+        .allSatisfy(file -> assertThat(Files.getLastModifiedTime(file)).isEqualTo(longAgo));
 
     Files.writeString(migrations.resolve("V2__payment.sql"), "ALTER TABLE orders ADD payment text");
     generate();
-    assertThat(orders).content().contains("PAYMENT");
-
-    Files.writeString(orders, "not regenerated");
-    Files.delete(generated.resolve(".generated-from"));
-    generate();
-    assertThat(orders).content().contains("PAYMENT");
+    assertThat(generated.resolve("tables/Orders.java")).content().contains("PAYMENT");
   }
 
-  /** No build file changes here, as if the settings came from a parent POM or a property. */
-  @Test
+  @ParameterizedTest
+  @EnumSource
   @Tag("slow")
-  void changedSetting_regeneratesTheTypes() throws Exception {
-    Files.writeString(migrations.resolve("V2__version.sql"), "ALTER TABLE orders ADD version int");
-    Path orders = generated.resolve("tables/Orders.java");
-    changes =
-        database ->
-            database
-                .withRecordVersionFields("version")
-                .withSyntheticObjects(
-                    new SyntheticObjectsType()
-                        .withIdentities(new SyntheticIdentityType().withFields("version")))
-                .withForcedTypes(
-                    new ForcedType().withName("bigint").withIncludeExpression("version"));
-    generate();
-    assertThat(orders).content().contains("getRecordVersion", "getIdentity", "Long> VERSION");
+  void embeddedServer_isRemovedAfterAFailure(Failure failure) throws IOException {
+    Throwable thrown = generateWith(failure);
 
-    Files.writeString(orders, "not regenerated");
-    generate();
-    assertThat(orders).hasContent("not regenerated");
+    Matcher place = Pattern.compile("<(.*postmaster.pid)>").matcher(thrown.toString());
+    assertThat(place.find()).as("%s", thrown).isTrue();
+    assertThat(Path.of(place.group(1))).doesNotExist();
+  }
 
-    changes = database -> {};
-    generate();
-    assertThat(orders).content().contains("Integer> VERSION").doesNotContain("getRecordVersion");
+  @ParameterizedTest
+  @EnumSource
+  @Tag("slow")
+  void databaseOnAnExternalServer_isDroppedAfterAFailure(Failure failure) throws IOException {
+    try (LocalPostgres server = LocalPostgres.launch(Map.of(), Authentication.TRUST)) {
+      System.setProperty("FENCE_CODEGEN_URL", server.jdbcUrl("postgres", "postgres"));
+
+      assertThat(generateWith(failure))
+          .hasMessageContaining(server.dataDirectory().toString().replace('\\', '/'));
+
+      assertThat(
+              DSL.using(server.dataSource("postgres", "postgres"), SQLDialect.POSTGRES)
+                  .fetch("SELECT datname FROM pg_database WHERE NOT datistemplate")
+                  .getValues(0, String.class))
+          .containsExactly("postgres");
+    } finally {
+      System.clearProperty("FENCE_CODEGEN_URL");
+    }
+  }
+
+  enum Failure {
+    OF_A_MIGRATION,
+    OF_THE_GENERATOR
+  }
+
+  private Throwable generateWith(Failure failure) throws IOException {
+    if (failure == Failure.OF_A_MIGRATION) {
+      Files.writeString(
+          migrations.resolve("V2__fail.sql"), "DO $$ BEGIN RAISE '%', " + PLACE + "; END $$");
+    } else {
+      generator = FailingGenerator.class;
+    }
+    return catchThrowable(this::generate);
   }
 
   @Test
@@ -289,27 +357,28 @@ class MigratedSchemaGeneratorTest {
   }
 
   private void generate() throws Exception {
+    GenerationTool.generate(configuration());
+  }
+
+  private Configuration configuration() {
     List<Property> properties = new ArrayList<>();
     settings.forEach((key, value) -> properties.add(new Property().withKey(key).withValue(value)));
-    Database database =
-        new Database()
-            .withName("org.jooq.meta.postgres.PostgresDatabase")
-            .withProperties(properties)
-            .withInputSchema(inputSchema);
-    changes.accept(database);
-    GenerationTool.generate(
-        new Configuration()
-            .withBasedir(module.toString())
-            .withLogging(Logging.WARN)
-            .withOnUnused(OnError.FAIL)
-            .withGenerator(
-                new Generator()
-                    .withName(MigratedSchemaGenerator.class.getName())
-                    .withDatabase(database)
-                    .withGenerate(new Generate().withSources(false))
-                    .withTarget(
-                        new Target()
-                            .withPackageName("shop.db")
-                            .withDirectory(module.resolve("target/generated").toString()))));
+    return new Configuration()
+        .withBasedir(module.toString())
+        .withLogging(Logging.WARN)
+        .withOnUnused(OnError.FAIL)
+        .withGenerator(
+            new Generator()
+                .withName(generator.getName())
+                .withDatabase(
+                    new Database()
+                        .withName(MigratedDatabase.class.getName())
+                        .withProperties(properties)
+                        .withInputSchema(inputSchema))
+                .withGenerate(new Generate().withSources(false))
+                .withTarget(
+                    new Target()
+                        .withPackageName("shop.db")
+                        .withDirectory(module.resolve("target/generated").toString())));
   }
 }
