@@ -111,6 +111,36 @@ class MigratedDatabaseTest {
 
   @Test
   @Tag("slow")
+  void databaseOfTheGuide_keepsTheApplicationsGeneratorAndForcedTypes() throws Exception {
+    String guide = Files.readString(Path.of("../../docs/guides/existing-application.md"));
+    String database = guide.substring(guide.indexOf("<database>\n"), guide.indexOf("</database>"));
+    Files.writeString(migrations.resolve("V1__shop.sql"), "CREATE TABLE orders (id integer)");
+
+    GenerationTool.generate(
+        """
+        <configuration>
+          <logging>WARN</logging>
+          <generator>
+            <name>%s</name>
+            %s
+              <forcedTypes>
+                <forcedType><name>bigint</name><includeExpression>id</includeExpression></forcedType>
+              </forcedTypes>
+            </database>
+            <target><packageName>shop.db</packageName><directory>target/generated</directory></target>
+          </generator>
+          <basedir>%s</basedir>
+        </configuration>
+        """
+            .formatted(OwnGenerator.class.getName(), database, module));
+
+    assertThat(generated.resolve("tables/records/OrdersRecord.java"))
+        .content()
+        .contains("Long getId()", "SOURCE");
+  }
+
+  @Test
+  @Tag("slow")
   void kotlinGenerator_generatesKotlin() throws Exception {
     generator = KotlinGenerator.class;
 

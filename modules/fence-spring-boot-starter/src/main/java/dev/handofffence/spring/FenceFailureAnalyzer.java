@@ -12,6 +12,7 @@ import org.springframework.boot.diagnostics.FailureAnalyzer;
 import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import org.springframework.core.convert.ConverterNotFoundException;
+import org.springframework.core.env.Environment;
 
 /**
  * Describes a startup failure and how to fix it. It precedes Spring Boot's analyzers, which print
@@ -19,6 +20,16 @@ import org.springframework.core.convert.ConverterNotFoundException;
  */
 @Order(Ordered.HIGHEST_PRECEDENCE)
 final class FenceFailureAnalyzer implements FailureAnalyzer {
+
+  private static final String DEPLOY =
+      "Set fence.schema.mode=deploy to migrate the schema at startup, or"
+          + " call WorkStore.deploy() beforehand.";
+
+  private final Environment environment;
+
+  FenceFailureAnalyzer(Environment environment) {
+    this.environment = environment;
+  }
 
   @Override
   public @Nullable FailureAnalysis analyze(Throwable failure) {
@@ -31,7 +42,7 @@ final class FenceFailureAnalyzer implements FailureAnalyzer {
     return null;
   }
 
-  private static @Nullable FailureAnalysis analysisOf(Throwable cause) {
+  private @Nullable FailureAnalysis analysisOf(Throwable cause) {
     if (cause instanceof SetupException setup) {
       return new FailureAnalysis(setup.problem(), setup.fix(), setup);
     } else if (cause instanceof FenceException fenceException) {
@@ -80,12 +91,22 @@ final class FenceFailureAnalyzer implements FailureAnalyzer {
    * Returns advice that names the relevant Spring properties, or the problem's general advice if no
    * property applies.
    */
-  private static String fix(FenceException failure) {
+  private String fix(FenceException failure) {
     Problem problem = failure.problem();
+    boolean deploys = "deploy".equalsIgnoreCase(environment.getProperty("fence.schema.mode"));
     return switch (problem) {
-      case SCHEMA_MISSING, SCHEMA_TOO_OLD, EPOCH_MISMATCH ->
-          "Set fence.schema.mode=deploy to migrate the schema at startup, or"
-              + " call WorkStore.deploy() beforehand.";
+      case SCHEMA_MISSING ->
+          deploys
+              ? "The schema was removed after the starter had deployed it. If Flyway cleans the"
+                  + " database at startup, leave durable out of spring.flyway.schemas, and reset"
+                  + " the jobs as in docs/guides/existing-application.md."
+              : DEPLOY;
+      case SCHEMA_TOO_OLD ->
+          deploys
+              ? "The starter migrates only a schema that has a Flyway history. Apply the library's"
+                  + " migrations with the tool that created the schema, such as Liquibase."
+              : DEPLOY;
+      case EPOCH_MISMATCH -> "Update or remove fence.epoch, if it is set, and start again.";
       case STORE_UNAVAILABLE ->
           "Check spring.datasource.url, the network and the server. If fence.owner or"
               + " fence.dispatcher is set, also check those credentials.";
@@ -94,12 +115,16 @@ final class FenceFailureAnalyzer implements FailureAnalyzer {
               + " profiles and tests that use another database.";
       case STORE_MISMATCH ->
           "The database contains a different store. Check spring.datasource.url and fence.store-id.";
-      case SCHEMA_INCONSISTENT ->
-          String.valueOf(failure.getMessage()).endsWith(problem.fix())
-              ? "If a restricted role lacks privileges, start once with fence.schema.mode=deploy and"
-                  + " the owner's credentials in fence.owner. For any other inconsistency: "
-                  + problem.fix()
-              : "Follow the advice in the description."; // it has replaced the general advice
+      case SCHEMA_INCONSISTENT -> {
+        if (!String.valueOf(failure.getMessage()).endsWith(problem.fix())) {
+          yield "Follow the advice in the description."; // it has replaced the general advice
+        }
+        yield deploys
+            ? problem.fix()
+            : "If a restricted role lacks privileges, start once with fence.schema.mode=deploy and"
+                + " the owner's credentials in fence.owner. For any other inconsistency: "
+                + problem.fix();
+      }
       default -> problem.fix();
     };
   }

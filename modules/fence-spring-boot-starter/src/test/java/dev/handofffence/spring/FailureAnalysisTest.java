@@ -10,12 +10,16 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.spring.SmallContext.OneDatabase;
 import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.ds.PGSimpleDataSource;
 import org.springframework.beans.factory.BeanCreationException;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.context.annotation.Bean;
+import org.springframework.mock.env.MockEnvironment;
 import org.springframework.stereotype.Component;
 import org.springframework.transaction.annotation.Transactional;
 
@@ -27,7 +31,11 @@ class FailureAnalysisTest {
   private static final Map<String, Object> DEPLOY = Map.of("fence.schema.mode", "deploy");
 
   private static FailureAnalysis analyze(Throwable failure) {
-    FailureAnalysis analysis = new FenceFailureAnalyzer().analyze(failure);
+    return analyze(failure, new MockEnvironment());
+  }
+
+  private static FailureAnalysis analyze(Throwable failure, MockEnvironment environment) {
+    FailureAnalysis analysis = new FenceFailureAnalyzer(environment).analyze(failure);
     return Objects.requireNonNull(analysis, () -> "no analysis of " + failure);
   }
 
@@ -44,6 +52,29 @@ class FailureAnalysisTest {
             catchThrowable(() -> SmallContext.start(empty, Map.of(), OneDatabase.class).close()));
     assertThat(analysis.getDescription()).startsWith("DUR400");
     assertThat(analysis.getAction()).startsWith("Set fence.schema.mode=deploy");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"deploy", "DEPLOY"})
+  void deployMode_isNotSuggestedIfItIsSet(String mode) {
+    MockEnvironment settings = new MockEnvironment().withProperty("fence.schema.mode", mode);
+
+    assertThat(Problem.values())
+        .allSatisfy(
+            problem ->
+                assertThat(analyze(new FenceException(problem), settings).getAction())
+                    .isNotBlank()
+                    .doesNotContain("fence.schema.mode=deploy"));
+  }
+
+  @Test
+  void wrongEpoch_isBlamedOnItsProperty() {
+    Map<String, Object> settings = Map.of("fence.epoch", UUID.randomUUID().toString());
+    Throwable failure =
+        catchThrowable(
+            () -> SmallContext.start(TestDatabase.deployed(), settings, OneDatabase.class).close());
+
+    assertThat(analyze(failure).getAction()).contains("fence.epoch").doesNotContain("deploy");
   }
 
   @Test
@@ -144,6 +175,8 @@ class FailureAnalysisTest {
 
   @Test
   void unrelatedFailure_isNotAnalyzed() {
-    assertThat(new FenceFailureAnalyzer().analyze(new IllegalStateException("x"))).isNull();
+    assertThat(
+            new FenceFailureAnalyzer(new MockEnvironment()).analyze(new IllegalStateException("x")))
+        .isNull();
   }
 }

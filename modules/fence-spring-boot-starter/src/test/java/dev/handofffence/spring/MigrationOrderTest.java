@@ -45,7 +45,7 @@ class MigrationOrderTest {
   private static final String MIGRATION = "create view jobs as table durable.work_status";
 
   /** Spring starts JPA, and therefore the migrations, before any other bean. */
-  private static final String WITHOUT_JPA =
+  static final String WITHOUT_JPA =
       "--spring.autoconfigure.exclude="
           + "org.springframework.boot.autoconfigure.orm.jpa.HibernateJpaAutoConfiguration,"
           + "org.springframework.boot.hibernate.autoconfigure.HibernateJpaAutoConfiguration";

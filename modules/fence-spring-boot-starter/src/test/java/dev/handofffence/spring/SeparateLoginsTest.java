@@ -23,6 +23,7 @@ import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.StandardEnvironment;
 
 /**
  * The application has one login for its migrations, and another that may not create anything. The
@@ -110,7 +111,8 @@ class SeparateLoginsTest {
     Throwable failure = catchThrowable(() -> start().close());
     FailureAnalysis analysis =
         Objects.requireNonNull(
-            new FenceFailureAnalyzer().analyze(failure), () -> "no analysis of " + failure);
+            new FenceFailureAnalyzer(new StandardEnvironment()).analyze(failure),
+            () -> "no analysis of " + failure);
     return Objects.requireNonNull(analysis.getAction());
   }
 
