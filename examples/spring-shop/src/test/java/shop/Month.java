@@ -42,7 +42,7 @@ import org.jooq.impl.DSL;
 
 /**
  * Runs the shop of the guides through days of billing with ordinary mishaps and five incidents, and
- * then until the last debit can have been returned. docs/operations/runbook.md describes the
+ * then until the last debit can have been returned. docs/internals/checks.md describes the
  * scenario.
  */
 final class Month implements AutoCloseable {

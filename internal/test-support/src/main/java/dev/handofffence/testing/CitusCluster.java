@@ -80,7 +80,7 @@ public record CitusCluster(CitusNode coordinator, List<CitusNode> dataNodes) {
       throw new IllegalStateException(
           "The Citus tests need a cluster. Start Docker, or set "
               + URL_VARIABLE
-              + " to the JDBC URL of a disposable coordinator. See CONTRIBUTING.md.");
+              + " to the JDBC URL of a disposable coordinator. See docs/internals/checks.md.");
     }
     Network network = Network.newNetwork();
     return new CitusCluster(

@@ -60,7 +60,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Runs the module against a Stripe sandbox, and compares each job with Stripe's records. The
  * payment methods are those of https://docs.stripe.com/testing. This class runs only if {@code
- * -Dtest} names it; see "Testing on Stripe" in CONTRIBUTING.md.
+ * -Dtest} names it; see "Testing on Stripe" in docs/internals/checks.md.
  */
 @FenceTest(migrations = {})
 class StripeSandboxCheck {
