@@ -18,6 +18,9 @@ import org.jooq.DSLContext;
  * Only the failure of a call with one job is recorded. That job is then retried alone, as described
  * for {@link WorkCompletionHandler}.
  *
+ * <p>In Spring, an {@code afterCommit} hook that throws also skips the remaining hooks of the
+ * call's other jobs.
+ *
  * <pre>{@code
  * public void onCompletionBatch(DSLContext tx, List<Work<Charge, String>> jobs) {
  *   for (Work<Charge, String> work : jobs) {

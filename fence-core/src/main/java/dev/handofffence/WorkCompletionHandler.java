@@ -9,10 +9,11 @@ import org.jooq.DSLContext;
  *
  * <p>The transaction that finishes a job also stores a completion event. In a second transaction, a
  * worker runs the callback and deletes the event, so the callback's writes commit exactly once. To
- * chain jobs, enqueue the next job in the callback's transaction.
+ * chain jobs, enqueue the next job in the callback's transaction. If you disable scopes, catch
+ * {@link Problem#SCOPE_DISABLED} around that enqueue, so that your other writes still commit.
  *
- * <p>Each call has a transaction of its own. For more throughput, use a {@link
- * WorkBatchCompletionHandler} instead.
+ * <p>Each call has a transaction of its own. While callbacks are slow, a background worker claims
+ * jobs more slowly. For more throughput, use a {@link WorkBatchCompletionHandler} instead.
  *
  * <p>Callbacks of different jobs run concurrently and in any order, even if the jobs have the same
  * ordering key. A callback fails if it throws, leaves its transaction aborted or runs longer than
@@ -38,7 +39,8 @@ public interface WorkCompletionHandler<P, R> {
   /**
    * Handles a finished job. It is called again if later evidence changes the job's {@linkplain
    * Work#effect effect}, and if an operator retries the job and it finishes again. A call with the
-   * effect {@link Effect#YES} commits at most once per job.
+   * effect {@link Effect#YES} commits at most once per job, so an operator who confirms a disputed
+   * success must also correct your tables.
    *
    * @param tx the transaction to write in; do not commit or roll it back. On another thread, or
    *     after this method has returned, its statements throw {@link Problem#TRANSACTION_REQUIRED}.

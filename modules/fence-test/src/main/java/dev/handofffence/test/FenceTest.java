@@ -38,6 +38,10 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  * JUnit configuration parameter {@code fence.test.server} selects {@code embedded}, {@code
  * testcontainers} or {@code auto}. The default, {@code auto}, uses embedded PostgreSQL if it is on
  * the class path, and Testcontainers otherwise.
+ *
+ * <p>Roles that a migration names, for example in a {@code GRANT}, are created automatically,
+ * except on an existing server. If the tests run as root, the embedded server runs as the user
+ * {@code nobody}. Temporary servers get random passwords.
  */
 @Documented
 @Inherited

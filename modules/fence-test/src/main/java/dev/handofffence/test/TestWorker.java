@@ -88,6 +88,10 @@ public interface TestWorker {
    * completion callbacks. Time also passes for each {@link FakeProvider} that an executor has
    * called, so the provider's idempotency keys can expire. Application clocks are unaffected.
    *
+   * <p>A new schedule starts at the real date, and this method moves its calendar on from there. A
+   * schedule that you delete and create again afterward therefore skips the periods that already
+   * have a job. Test a later resubscription under another name.
+   *
    * @param time the amount of time to simulate
    */
   void advance(Duration time);

@@ -52,7 +52,6 @@ final class QuietTest {
 
   @Test
   void passingVerification_printsOnlyTheRunWithoutFaults(TestWorker worker) {
-    // Quoted in docs/guides/testing.md.
     WorkReconciler<String, String> lookup =
         (work, cancellation) ->
             bank.effects().contains(work.providerKey())
