@@ -498,6 +498,18 @@ class HttpClientsTest {
     }
   }
 
+  @ParameterizedTest
+  @CsvSource({"201, YES", "402, NO", "503|Retry-After: 0, UNKNOWN", "drop, UNKNOWN"})
+  void okHttpCallOfTheGuide_sendsOnce(String answer, Effect effect) {
+    var contract = WorkContract.of("form", Long.class, String.class, MANUAL_RESOLUTION);
+    var transfer = new OkHttpTransfer(bank.url() + "/transfers");
+    worker.register(WorkDefinition.of(contract).alwaysAuthorized().send(transfer::send));
+    bank.answer(answer);
+
+    assertThat(worker.run(contract.request("order-1", 1999L)).effect()).isEqualTo(effect);
+    assertThat(bank.transfers).hasValue(1);
+  }
+
   @Test
   void jobOfTheGuide_isShortAndIsTheOneUnderTest() throws IOException {
     String page =

@@ -64,6 +64,28 @@ class TransferTest {
   }
 
   @Test
+  void lostRequest_waitsForAnOperator(TestWorker worker, WorkQueue queue) {
+    bank.failBefore(new BankTimeout());
+    worker.register(transfer(client)).run(TRANSFER.request("order-1", 1999L));
+    worker.advance(Duration.ofMinutes(30));
+
+    var job = queue.find(TRANSFER, "order-1").orElseThrow();
+    assertThat(job.effect()).isEqualTo(Effect.UNKNOWN);
+    assertThat(job.code()).contains("not_found");
+    assertThat(bank.effects()).isEmpty();
+  }
+
+  @Test
+  void decline_failsTheJob(TestWorker worker) {
+    bank.reject(new CardDeclined());
+
+    var job = worker.register(transfer(client)).run(TRANSFER.request("order-1", 1999L));
+
+    assertThat(job.effect()).isEqualTo(Effect.NO);
+    assertThat(job.code()).contains("declined");
+  }
+
+  @Test
   @Tag("slow")
   void job_isSafeWithTheErrorsOfItsClient(TestWorker worker) {
     bank.mayThrow(BankTimeout::new); // the job must treat this as ambiguous
