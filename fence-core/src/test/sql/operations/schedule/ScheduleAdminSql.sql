@@ -48,6 +48,7 @@ select
   durable.all_schedules.declared,
   durable.all_schedules.paused,
   durable.all_schedules.next_at,
+  durable.all_schedules.due_at,
   durable.all_schedules.overdue,
   durable.all_schedules.last_run_at,
   durable.all_schedules.last_work_id,

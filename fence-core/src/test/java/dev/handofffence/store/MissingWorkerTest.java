@@ -10,6 +10,7 @@ import dev.handofffence.fixture.WorkRows;
 import dev.handofffence.fixture.WorkerFixture;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FlowTarget;
+import dev.handofffence.operator.ScheduleView;
 import dev.handofffence.store.WorkStore.Finding;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
@@ -128,11 +129,23 @@ class MissingWorkerTest {
         .satisfies(finding -> assertThat(finding.fix()).contains("fence workers resume"));
   }
 
+  @Test
+  void overdueSchedules_areReportedWhileTheyWaitForARetry() {
+    writeSchedules("clock_offset = interval '70 days', payload_format = 'unknown'");
+    store.worker(contract, WorkerFixture.succeeding()).runOnce(10, Duration.ofMinutes(1));
+    assertThat(store.operator().schedules().list("", 10))
+        .extracting(ScheduleView::status)
+        .containsExactly(ScheduleView.Status.FAILING, ScheduleView.Status.FAILING);
+
+    assertThat(findings("Schedules of " + contract.name())).hasSize(1);
+  }
+
   private void writeSchedules(String change) {
     for (String name : List.of("a", "b")) {
       store.queue().schedule(Schedule.every(Duration.ofDays(1), contract.request(name, "x")));
     }
     store.database.execute("UPDATE durable.schedule SET " + change);
+    store.database.execute("UPDATE durable.schedule SET due_at = next_at - clock_offset");
   }
 
   private void writeLiveWorker() {
