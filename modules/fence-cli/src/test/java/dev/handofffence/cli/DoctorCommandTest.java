@@ -214,12 +214,14 @@ class DoctorCommandTest {
               Shell.run(
                   Map.of(),
                   (command + " --url " + server.jdbcUrl("postgres", "postgres")).split(" "));
-      fence.apply("init");
-      fence.apply("failover configure --synchronous=true --reason test");
+      assertThat(fence.apply("init").exit()).isEqualTo(ExitCode.OK);
+      assertThat(fence.apply("failover configure --synchronous=true --reason test").exit())
+          .isEqualTo(ExitCode.OK);
       assertThat(fence.apply("doctor").exit()).isEqualTo(ExitCode.PROBLEMS_FOUND);
       assertThat(fence.apply("doctor").out()).contains("--detect-snapshots=true");
 
-      fence.apply("failover configure --detect-snapshots=true --reason test");
+      assertThat(fence.apply("failover configure --detect-snapshots=true --reason test").exit())
+          .isEqualTo(ExitCode.OK);
 
       Shell.Result result = fence.apply("doctor");
       assertThat(result.out()).contains("Note: ", "cannot be verified", "No problems found.");

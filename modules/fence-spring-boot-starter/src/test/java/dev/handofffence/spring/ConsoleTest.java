@@ -116,6 +116,7 @@ class ConsoleTest {
     }
 
     /** Accepts only the cookie's own value as the token, which a script would send. */
+    @SuppressWarnings("UnnecessaryMethodReference") // the whole handler would also unmask tokens
     private static HttpSecurity statelessLogin(HttpSecurity http, String setup) throws Exception {
       return login(http, setup)
           .sessionManagement(
