@@ -10,6 +10,7 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkRows;
+import dev.handofffence.store.RetentionPolicy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -17,6 +18,7 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -86,6 +88,42 @@ class SearchTest {
           .hasSize(1_100)
           .doesNotHaveDuplicates()
           .isSortedAccordingTo(Comparator.reverseOrder());
+    }
+  }
+
+  @Test
+  void idAndKey_mustBothMatch() {
+    UUID id = store.queue().enqueueAndCommit(charge.request("order-1", "")).workId();
+    store.queue().enqueueAndCommit(charge.request("order-2", ""));
+
+    for (WorkFilter job : List.of(WorkFilter.byId(id), WorkFilter.byId(id).scope("default"))) {
+      assertFinds(job.key("order-1"), 1);
+      assertFinds(job.key("order-2"), 0);
+      assertThat(operator.cancel(job.key("order-2"), AuditInfo.reason("test")).changed()).isZero();
+    }
+  }
+
+  @Test
+  void purgedJob_isFoundOnlyByItsIdKeyOrReference() {
+    UUID id = store.queue().enqueueAndCommit(charge.request("order-1", "")).workId();
+    store.worker(charge, work -> WorkExit.succeeded("", "ch_1")).runOnce(1, Duration.ofMinutes(5));
+    store.database.execute("INSERT INTO durable.clock_advance VALUES (now(), '2 days')");
+    store
+        .workStore()
+        .purge(RetentionPolicy.of(Duration.ofDays(1), Duration.ofDays(7)), Duration.ofHours(1));
+
+    for (WorkFilter all : List.of(WorkFilter.all(), WorkFilter.all().scope("default"))) {
+      for (WorkFilter filter :
+          List.of(
+              all,
+              all.contract(charge.name()),
+              all.keyPrefix("order"),
+              all.state(WorkState.SUCCEEDED))) {
+        assertFinds(filter, 0);
+        assertFinds(filter.workId(id), 1);
+        assertFinds(filter.key("order-1"), 1);
+        assertFinds(filter.reference("ch_1"), 1);
+      }
     }
   }
 
