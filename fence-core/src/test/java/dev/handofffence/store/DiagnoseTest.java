@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.TestRole;
 import dev.handofffence.store.WorkStore.Finding;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -41,6 +44,37 @@ class DiagnoseTest {
     database.execute("ALTER DATABASE " + database.name() + " SET citus.recover_2pc_interval = -1");
 
     assertThat(messages("Citus")).singleElement().asString().contains("prepared transactions");
+  }
+
+  @Test
+  void transactionOfAnotherRole_isReportedOrSaidToBeHidden() throws SQLException {
+    try (TestRole role = newRuntimeRole();
+        Connection other = database.operator().getConnection()) {
+      other.setAutoCommit(false);
+      DSL.using(other).execute("SELECT 1");
+      WorkStore restricted = WorkStore.of(role.connections());
+
+      assertThat(store.diagnose(Duration.ZERO))
+          .filteredOn(finding -> finding.fix().contains("pg_read_all_stats"))
+          .singleElement()
+          .matches(note -> !note.isProblem() && note.message().contains(DurableDatabase.OPERATOR));
+
+      database.execute("GRANT pg_read_all_stats TO " + role.name() + " WITH INHERIT TRUE");
+      assertThat(restricted.diagnose(Duration.ZERO).toString())
+          .contains("of " + DurableDatabase.OPERATOR + " has been open")
+          .doesNotContain("cannot see");
+    }
+  }
+
+  @Test
+  void skippedChecks_areNotedOnce() {
+    assertThat(messages("Some checks")).isEmpty();
+    try (TestRole role = newRuntimeRole()) {
+      assertThat(WorkStore.of(role.connections()).diagnose(Duration.ofHours(1)))
+          .filteredOn(finding -> finding.message().startsWith("Some checks were skipped"))
+          .singleElement()
+          .matches(note -> !note.isProblem());
+    }
   }
 
   @ParameterizedTest

@@ -79,11 +79,13 @@ final class StorePage {
 
   private Html diagnostics() {
     List<Finding> findings = context.store().diagnose(MAX_TRANSACTION_AGE);
-    return findings.isEmpty()
-        ? Html.of(
-            "<p>No problems found by the checks that the console's database role can run.</p>")
-        : Html.of(
-            "<ul class=\"findings\">{}</ul>", findings.stream().map(StorePage::finding).toList());
+    return Html.of(
+        "{}<ul class=\"findings\">{}</ul>",
+        findings.stream().anyMatch(Finding::isProblem)
+            ? Html.EMPTY
+            : Html.of(
+                "<p>No problems found by the checks that the console's database role can run.</p>"),
+        findings.stream().map(StorePage::finding).toList());
   }
 
   private static Html finding(Finding finding) {
