@@ -1,7 +1,7 @@
 -- ScopeWriteSql.BEGIN[0]: StoreSql.SET_READ_COMMITTED
 -- ScopeWriteSql.BEGIN[1]
 select
-  pg_catalog.set_config('lock_timeout', '10s', true),
+  pg_catalog.set_config('lock_timeout', :lock_timeout, true),
   (case
     when pg_catalog.current_setting('synchronous_commit') in (
       'on', 'remote_apply'

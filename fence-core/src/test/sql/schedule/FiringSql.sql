@@ -219,6 +219,12 @@ select
 from durable.schedule_queue
 where (
   durable.schedule_queue.due_at <= (pg_catalog.now() + make_interval(secs => 60))
+  and durable.schedule_queue.scope_key <> all (
+    cast(
+      :skipped_scopes
+      as bigint[]
+    )
+  )
   and ((durable.schedule_queue.contract_name || '/') || durable.schedule_queue.contract_version) = any (
     cast(
       :contracts
@@ -253,7 +259,16 @@ select
 -- FiringSql.POSTPONE
 update durable.schedule
 set
-  due_at = (pg_catalog.clock_timestamp() + make_interval(secs => 60)),
+  due_at = (pg_catalog.clock_timestamp() + make_interval(secs => least(
+    greatest(
+      pg_catalog.date_part(
+        'epoch',
+        ((pg_catalog.clock_timestamp() + durable.schedule.clock_offset) - least(durable.schedule.next_at, durable.schedule.run_requested_at))
+      ),
+      cast(1E0 as double precision)
+    ),
+    cast(6E1 as double precision)
+  ))),
   error = :error
 where (
   durable.schedule.scope_key = :scope_key
@@ -289,6 +304,15 @@ where (
   durable.schedule.scope_key = :scope_key
   and durable.schedule.name = :name
 );
+
+-- FiringSql.SAVEPOINT.release
+RELEASE SAVEPOINT durable_firing;
+
+-- FiringSql.SAVEPOINT.rollback
+ROLLBACK TO SAVEPOINT durable_firing;
+
+-- FiringSql.SAVEPOINT.set
+SAVEPOINT durable_firing;
 
 -- FiringSql.WORKERS_SINCE
 select

@@ -81,7 +81,11 @@ public interface ScheduleView {
      * longer contains the schedule or its executor.
      */
     OVERDUE,
-    /** A worker could not enqueue the job ({@link Problem#SCHEDULE_FAILED}). */
+    /**
+     * A worker could not enqueue the job ({@link Problem#SCHEDULE_FAILED}), and tries again within
+     * a minute. It waits at most five seconds for the codec and upgrade of the payload, and 250 ms
+     * for a lock, such as that of an ordering key.
+     */
     FAILING
   }
 
