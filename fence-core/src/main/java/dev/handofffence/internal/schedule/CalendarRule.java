@@ -1,8 +1,5 @@
 package dev.handofffence.internal.schedule;
 
-import static dev.handofffence.generated.Tables.SCHEDULE;
-
-import dev.handofffence.internal.sql.Row;
 import java.time.DayOfWeek;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -90,13 +87,11 @@ record CalendarRule(ChronoUnit unit, int day, LocalTime time, ZoneId zone) {
    * Whether a period overlaps or precedes a stored schedule's last job. This does not depend on job
    * keys, which are unique only per contract and period length.
    */
-  boolean hasRun(CalendarPeriod period, Row schedule) {
-    Instant lastRunAt = schedule.get(SCHEDULE.LAST_RUN_AT);
-    if (lastRunAt == null) {
+  boolean hasRun(CalendarPeriod period, @Nullable PlannedRun lastRun) {
+    if (lastRun == null) {
       return false;
     }
-    PlannedRun run = new PlannedRun(lastRunAt, schedule.get(SCHEDULE.LAST_LABEL));
-    CalendarPeriod last = CalendarPeriod.parse(run.label());
-    return period.firstDay().isBefore((last == null ? periodOf(run) : last).next().firstDay());
+    CalendarPeriod last = CalendarPeriod.parse(lastRun.label());
+    return period.firstDay().isBefore((last == null ? periodOf(lastRun) : last).next().firstDay());
   }
 }

@@ -1,10 +1,7 @@
 package dev.handofffence.internal.schedule;
 
-import static dev.handofffence.generated.Tables.SCHEDULE;
-
 import dev.handofffence.Schedule;
 import dev.handofffence.internal.enqueue.NewWork;
-import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.store.CanonicalDigest;
 import java.util.HexFormat;
 
@@ -34,9 +31,9 @@ public record DeclaredSchedule(Schedule schedule, NewWork template, String decla
   }
 
   /** Whether a declaration names a stored schedule. */
-  public static boolean isAbout(String declaration, Row schedule) {
-    String newName = schedule.get(SCHEDULE.NEW_NAME);
-    return declaration.startsWith(prefix(schedule.get(SCHEDULE.NAME)))
+  public static boolean isAbout(String declaration, StoredSchedule schedule) {
+    String newName = schedule.newName();
+    return declaration.startsWith(prefix(schedule.name()))
         || (newName != null && declaration.startsWith(prefix(newName)));
   }
 

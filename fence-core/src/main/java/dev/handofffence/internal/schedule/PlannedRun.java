@@ -1,8 +1,5 @@
 package dev.handofffence.internal.schedule;
 
-import static dev.handofffence.generated.Tables.SCHEDULE;
-
-import dev.handofffence.internal.sql.Row;
 import java.time.Instant;
 
 /**
@@ -14,16 +11,7 @@ import java.time.Instant;
  *     is in local time.
  */
 public record PlannedRun(Instant at, String label) {
-  /** Returns the next run of a stored schedule. */
-  static PlannedRun nextOf(Row schedule) {
-    return new PlannedRun(schedule.get(SCHEDULE.NEXT_AT), schedule.get(SCHEDULE.NEXT_LABEL));
-  }
-
   static PlannedRun of(Instant at) {
     return new PlannedRun(at, at.toString());
-  }
-
-  String jobKey(Row schedule) {
-    return schedule.get(SCHEDULE.NAME) + "@" + label;
   }
 }

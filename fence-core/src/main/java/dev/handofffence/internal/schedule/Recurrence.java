@@ -1,11 +1,8 @@
 package dev.handofffence.internal.schedule;
 
-import static dev.handofffence.generated.Tables.SCHEDULE;
-
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.Schedule;
-import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.validation.Arguments;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -44,12 +41,7 @@ public final class Recurrence {
     return of(schedule.expression(), schedule.zone().orElse(""), schedule.start());
   }
 
-  static Recurrence of(Row stored) {
-    return of(
-        stored.get(SCHEDULE.EXPRESSION), stored.get(SCHEDULE.ZONE), stored.get(SCHEDULE.STARTS_AT));
-  }
-
-  private static Recurrence of(String expression, String zone, Instant start) {
+  static Recurrence of(String expression, String zone, Instant start) {
     if (zone.isEmpty()) {
       return every(Duration.parse(expression)).startingAt(start);
     }
@@ -159,12 +151,6 @@ public final class Recurrence {
 
   public boolean isCalendar() {
     return calendar != null;
-  }
-
-  /** Whether a stored schedule is a calendar schedule whose current period already has a run. */
-  public static boolean hasRunInCurrentPeriod(Row schedule, Instant now) {
-    CalendarRule rule = of(schedule).calendarRule();
-    return rule != null && rule.hasRun(rule.periodAt(now), schedule);
   }
 
   /**

@@ -1,6 +1,5 @@
 package dev.handofffence.internal.schedule;
 
-import static dev.handofffence.generated.Tables.SCHEDULE;
 import static dev.handofffence.generated.Tables.WORKER;
 
 import dev.handofffence.internal.sql.Row;
@@ -25,7 +24,7 @@ record UndeclaredTime(Instant from, Instant until) {
    *
    * @param workers the workers that were alive after the schedule had become overdue
    */
-  static UndeclaredTime of(Row schedule, List<Row> workers) {
+  static UndeclaredTime of(StoredSchedule schedule, List<Row> workers) {
     Row declarer =
         workers.stream()
             .filter(worker -> declares(worker, schedule))
@@ -34,13 +33,12 @@ record UndeclaredTime(Instant from, Instant until) {
     if (declarer == null) {
       return NONE; // runOnce sends no heartbeats
     }
-    Duration offset = schedule.get(SCHEDULE.CLOCK_OFFSET);
+    Duration offset = schedule.clockOffset();
     Instant declaredAt = declarer.get(WORKER.STARTED_AT);
     List<String> contracts = List.of(declarer.get(WORKER.CONTRACTS));
     UndeclaredTime time = NONE;
     for (Row worker : workers) {
-      Instant from =
-          latest(worker.get(WORKER.STARTED_AT).plus(offset), schedule.get(SCHEDULE.NEXT_AT));
+      Instant from = latest(worker.get(WORKER.STARTED_AT).plus(offset), schedule.nextRun().at());
       Instant until = earliest(worker.get(FiringSql.LAST_SEEN_AT), declaredAt).plus(offset);
       if (from.plus(TimeLimits.MAX_LATENESS).isBefore(until)
           && Stream.of(worker.get(WORKER.CONTRACTS)).anyMatch(contracts::contains)) {
@@ -54,7 +52,7 @@ record UndeclaredTime(Instant from, Instant until) {
     return !run.at().isBefore(from) && !run.at().isAfter(until);
   }
 
-  private static boolean declares(Row worker, Row schedule) {
+  private static boolean declares(Row worker, StoredSchedule schedule) {
     return Stream.of(worker.get(WORKER.DECLARATIONS))
         .anyMatch(declaration -> DeclaredSchedule.isAbout(declaration, schedule));
   }

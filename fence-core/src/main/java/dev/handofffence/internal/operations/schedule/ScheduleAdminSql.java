@@ -41,8 +41,6 @@ final class ScheduleAdminSql {
   /** The schedule name in a command, or the search text in {@link #LIST}. */
   static final Param<String> NAME = param("name", SQLDataType.CLOB);
 
-  static final Field<Instant> LOCKED_AT = ScheduleSql.NOW.as("now");
-
   private static final Condition IS_TARGET = ScheduleSql.hasName(SCOPE_KEY, NAME);
   private static final Field<String> STATUS =
       when(ALL_SCHEDULES.PAUSED.isTrue(), inline("PAUSED"))
@@ -78,7 +76,7 @@ final class ScheduleAdminSql {
   static final Statement LOCK =
       Statement.ofRows(
           select(SCHEDULE.fields())
-              .select(LOCKED_AT)
+              .select(ScheduleSql.READ_AT)
               .from(SCHEDULE)
               .where(IS_TARGET)
               .and(KEY_BELONGS_TO_SCOPE)
