@@ -1,8 +1,10 @@
 -- IntegritySql.FULL_SCAN
-select durable.integrity_problems(full_scan := true) as problems;
+select integrity_problems.kind, integrity_problems.message, integrity_problems.job
+from durable.integrity_problems(true);
 
 -- IntegritySql.NO_TIMEOUT
 select pg_catalog.set_config('statement_timeout', '0', true);
 
 -- IntegritySql.SAMPLE
-select durable.integrity_problems(full_scan := false) as problems;
+select integrity_problems.kind, integrity_problems.message, integrity_problems.job
+from durable.integrity_problems(false);

@@ -1,27 +1,24 @@
 package dev.handofffence.internal.store;
 
-import static dev.handofffence.internal.sql.Columns.named;
+import static dev.handofffence.generated.Tables.INTEGRITY_PROBLEMS;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.select;
 
-import dev.handofffence.generated.Routines;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.RoundTrip;
+import dev.handofffence.internal.sql.Rows;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
-import org.jooq.Field;
-import org.jooq.impl.SQLDataType;
 
 /**
  * Checks the integrity of a store. It detects rows that are missing after an incomplete copy of the
  * database, and schema changes that hide jobs from workers.
  */
 public final class IntegritySql {
-  private static final Field<String[]> PROBLEMS = named("problems", SQLDataType.CLOB.array());
   private static final Statement SAMPLE = query(false);
   private static final Statement FULL_SCAN = query(true);
 
@@ -32,20 +29,18 @@ public final class IntegritySql {
   private IntegritySql() {}
 
   private static Statement query(boolean fullScan) {
-    return Statement.ofRows(select(Routines.integrityProblems(inline(fullScan)).as(PROBLEMS)));
+    return Statement.ofRows(
+        select(INTEGRITY_PROBLEMS.fields()).from(INTEGRITY_PROBLEMS.call(inline(fullScan))));
   }
 
   /** Checks the system catalog and a sample of the unfinished jobs. */
   public static List<String> sample(Connection connection) throws SQLException {
-    return List.of(RoundTrip.query(connection, SAMPLE).single().get(PROBLEMS));
+    return RoundTrip.query(connection, SAMPLE).map(row -> row.get(INTEGRITY_PROBLEMS.MESSAGE));
   }
 
-  /** Checks the system catalog and all jobs. */
-  public static List<String> fullScan(Connection connection) throws SQLException {
-    return List.of(
-        RoundTrip.execute(connection, Script.of(NO_TIMEOUT, FULL_SCAN), new Binds())
-            .of(FULL_SCAN)
-            .single()
-            .get(PROBLEMS));
+  /** Checks the system catalog and all jobs. Returns the rows of {@code integrity_problems}. */
+  public static Rows fullScan(Connection connection) throws SQLException {
+    return RoundTrip.execute(connection, Script.of(NO_TIMEOUT, FULL_SCAN), new Binds())
+        .of(FULL_SCAN);
   }
 }
