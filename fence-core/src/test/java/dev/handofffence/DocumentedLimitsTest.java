@@ -58,7 +58,7 @@ class DocumentedLimitsTest {
         Named.of("polling hourly", () -> polling(HOUR, HOUR)),
         Named.of("fast heartbeat", () -> worker().heartbeatInterval(Duration.ofMillis(100))),
         Named.of("no draining", () -> worker().drainTimeout(Duration.ZERO)),
-        Named.of("256 offsets", () -> schedule(offsets(256), Duration.ofSeconds(256))));
+        Named.of("a retry budget of ten years", () -> RetryPolicy.during(Duration.ofDays(3_660))));
   }
 
   static Stream<Named<ThrowingCallable>> outOfRangeValues() {
@@ -103,16 +103,7 @@ class DocumentedLimitsTest {
         Named.of("a long name", () -> worker().name("x".repeat(201))),
         Named.of("long heartbeat interval", () -> worker().heartbeatInterval(HOUR)),
         Named.of("a long drain", () -> worker().drainTimeout(DAY.plus(NANO))),
-        Named.of("no offsets", () -> schedule(List.of(), HOUR)),
-        Named.of("257 offsets", () -> schedule(offsets(257), HOUR)),
-        Named.of("first offset above zero", () -> schedule(List.of(MILLI), HOUR)),
-        Named.of("equal offsets", () -> schedule(List.of(Duration.ZERO, MILLI, MILLI), HOUR)),
-        Named.of("nanoseconds", () -> schedule(List.of(Duration.ZERO, NANO), HOUR)),
-        Named.of(
-            "a schedule beyond the maxAge", () -> schedule(List.of(Duration.ZERO, HOUR), HOUR)),
-        Named.of(
-            "a schedule with a maxAge above ten years",
-            () -> schedule(List.of(Duration.ZERO), Duration.ofDays(3_661))));
+        Named.of("a long retry budget", () -> RetryPolicy.during(Duration.ofDays(3_661))));
   }
 
   @ParameterizedTest
@@ -142,14 +133,6 @@ class DocumentedLimitsTest {
     return worker().pollInterval(min, max);
   }
 
-  /**
-   * Returns a retry schedule. Each offset specifies the time of one attempt, relative to the
-   * enqueue time.
-   */
-  private static RetryPolicy schedule(List<Duration> offsets, Duration maxAge) {
-    return RetryPolicy.schedule(offsets).maxAge(maxAge);
-  }
-
   private static RetentionPolicy retention() {
     return RetentionPolicy.of(DAY, YEAR);
   }
@@ -164,9 +147,5 @@ class DocumentedLimitsTest {
 
   private static AuditInfo auditInfo(String actor, String reason, String id) {
     return AuditInfo.reason(reason).actor(actor).commandId(id);
-  }
-
-  private static List<Duration> offsets(int number) {
-    return Stream.iterate(Duration.ZERO, last -> last.plusSeconds(1)).limit(number).toList();
   }
 }

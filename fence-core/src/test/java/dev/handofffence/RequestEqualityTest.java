@@ -58,8 +58,7 @@ final class RequestEqualityTest {
         request.retryPolicy(policy.maxAge(HOUR)),
         request.retryPolicy(policy.jitter(0)),
         request.retryPolicy(policy.backoff(policy.initialDelay(), HOUR)),
-        request.retryPolicy(policy.backoff(HOUR, HOUR)),
-        request.retryPolicy(RetryPolicy.schedule(List.of(Duration.ZERO, HOUR))));
+        request.retryPolicy(policy.backoff(HOUR, HOUR)));
   }
 
   private static <P> WorkContract<P, String> contract(String name, Class<P> payload) {

@@ -15,7 +15,6 @@ import dev.handofffence.WorkRequest;
 import dev.handofffence.fixture.EnqueueFixture;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
@@ -49,7 +48,7 @@ class DuplicateRequestTest {
         request.delay(Duration.ofMinutes(1)),
         request.deadline(Instant.parse("2999-01-01T00:00:00Z")),
         request.deadline(Instant.parse("2001-01-01T00:00:00Z")),
-        request.retryPolicy(RetryPolicy.schedule(List.of(Duration.ZERO)).maxAge(hour)),
+        request.retryPolicy(RetryPolicy.maxAttempts(1).maxAge(hour)),
         request.header("trace", "another"),
         duplicateRequest(SEND.retryPolicy(RetryPolicy.maxAttempts(30))),
         duplicateRequest(SEND.timeout(hour.multipliedBy(2)).leaseDuration(Duration.ofMinutes(2))),

@@ -159,32 +159,13 @@ class RequestLimitsTest {
     assertInvalid(
         () -> request.runAt(Instant.EPOCH).deadline(Instant.EPOCH),
         "runAt must be before the deadline");
-    assertInvalid(
-        () -> request.runAt(Instant.EPOCH).retryPolicy(schedule(Duration.ZERO)),
-        "runAt cannot be combined");
     assertInvalid(() -> request.deadline(Instant.MAX), "deadline must be");
     assertInvalid(() -> request.deadline(Instant.MIN), "deadline must be");
-    assertInvalid(
-        () -> request.delay(Duration.ofSeconds(1)).retryPolicy(schedule(Duration.ZERO)),
-        "delay cannot be combined");
     assertInvalid(() -> request.header("h", "x".repeat(1_001)), "header value length");
     assertInvalid(() -> request.header("h", "a\0"), "NUL");
     assertInvalid(() -> request.header("h", "Thanks \ud83d"), "unpaired surrogate");
     assertInvalid(
         () -> RetryPolicy.maxAttempts(0), "maxAttempts must be between 1 and 1,000,000, but was 0");
-  }
-
-  @Test
-  void invalidRetrySchedules_areRejected() {
-    assertInvalid(() -> schedule(), "offsets size");
-    assertInvalid(() -> schedule(Duration.ofMillis(1)), "must be zero");
-    assertInvalid(() -> schedule(Duration.ZERO, Duration.ZERO), "greater than the previous offset");
-    assertInvalid(() -> schedule(Duration.ZERO, Duration.ofNanos(1)), "microseconds");
-    assertInvalid(
-        () -> schedule(Duration.ZERO, Duration.ofDays(4000)), "3,660 days, but was 4,000 days");
-    assertInvalid(
-        () -> schedule(Duration.ZERO, Duration.ofDays(1)).maxAge(Duration.ofDays(1)),
-        "greater than the last offset");
   }
 
   private WorkQueue queue(int maxPayloadBytes) {
@@ -195,10 +176,6 @@ class RequestLimitsTest {
     return WorkQueue.builder(DSL.using(unreachable, SQLDialect.POSTGRES))
         .storeId(UUID.randomUUID())
         .epoch(UUID.randomUUID());
-  }
-
-  private static RetryPolicy schedule(Duration... offsets) {
-    return RetryPolicy.schedule(List.of(offsets));
   }
 
   private static WorkContract<String, String> contract(String name) {

@@ -17,7 +17,6 @@ import dev.handofffence.fixture.EnqueueFixture;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -63,8 +62,8 @@ class StoredRequestTest {
             storedColumns(
                 work,
                 "retry_initial, retry_maximum, max_age, lease_duration, attempt_timeout,"
-                    + " attempt_offsets, retry_jitter"))
-        .isEqualTo("(00:00:01.5,1080:00:00,7200:00:00,00:00:00.25,30:00:00,,0.2)");
+                    + " retry_jitter"))
+        .isEqualTo("(00:00:01.5,1080:00:00,7200:00:00,00:00:00.25,30:00:00,0.2)");
   }
 
   @Test
@@ -98,31 +97,19 @@ class StoredRequestTest {
   }
 
   @Test
-  void retrySchedule_storesAttemptsAndOffsets() {
-    RetryPolicy schedule =
-        RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofNanos(1000), Duration.ofDays(2)))
-            .maxAge(Duration.ofDays(3));
-    EnqueueResult work = enqueue(request("k3", "planned").retryPolicy(schedule));
-
-    assertThat(storedColumns(work, "max_attempts, attempt_offsets, max_age"))
-        .isEqualTo("(3,\"{0,1,172800000000}\",72:00:00)");
-  }
-
-  @Test
-  void retrySchedulesOfDifferentLengths_canBeEnqueuedInOneBatch() {
+  void differentRetryPolicies_canBeEnqueuedInOneBatch() {
     List<EnqueueResult> results =
         fixture
             .queue()
             .enqueueAllAndCommit(
                 List.of(
-                    request("k4", "x").retryPolicy(schedule(1)),
+                    request("k4", "x").retryPolicy(RetryPolicy.maxAttempts(1)),
                     request("k5", "x"),
-                    request("k6", "x").retryPolicy(schedule(256))));
+                    request("k6", "x")
+                        .retryPolicy(RetryPolicy.maxAttempts(256).maxAge(Duration.ofDays(3)))));
 
-    assertThat(
-            results.stream()
-                .map(r -> storedColumns(r, "max_attempts, cardinality(attempt_offsets)")))
-        .containsExactly("(1,1)", "(1000000,)", "(256,256)");
+    assertThat(results.stream().map(r -> storedColumns(r, "max_attempts, max_age")))
+        .containsExactly("(1,)", "(1000000,120:00:00)", "(256,72:00:00)");
   }
 
   @Test
@@ -184,10 +171,5 @@ class StoredRequestTest {
             JOIN durable.contract USING (contract_key) WHERE work_id = '%s'
         """
             .formatted(columns.contains(",") ? "ROW(" + columns + ")" : columns, work.workId()));
-  }
-
-  private static RetryPolicy schedule(int attempts) {
-    return RetryPolicy.schedule(IntStream.range(0, attempts).mapToObj(Duration::ofMinutes).toList())
-        .maxAge(Duration.ofMinutes(attempts));
   }
 }

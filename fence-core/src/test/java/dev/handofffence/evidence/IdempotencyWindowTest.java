@@ -19,7 +19,6 @@ import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.SuspendReason;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -45,9 +44,9 @@ class IdempotencyWindowTest {
   }
 
   @Test
-  void retryScheduleBeyondTheWindow_suspendsTheJob() {
+  void backoffBeyondTheWindow_suspendsTheJob() {
     WorkContract<String, String> contract =
-        loseResponse(RetryPolicy.schedule(List.of(Duration.ZERO, ofDays(3), ofDays(7))));
+        loseResponse(RetryPolicy.maxAttempts(3).backoff(ofDays(3), ofDays(4)));
 
     assertNotRepeatedAfter(ofDays(3), contract);
   }

@@ -47,7 +47,10 @@ class BackgroundReviewTest {
       merchant.queue.enqueueAndCommit(
           Merchant.contract(safety)
               .request("order", "10 EUR")
-              .retryPolicy(RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofHours(3)))));
+              .retryPolicy(
+                  RetryPolicy.maxAttempts(2)
+                      .backoff(Duration.ofHours(3), Duration.ofHours(3))
+                      .jitter(0)));
     }
     merchant.run();
 

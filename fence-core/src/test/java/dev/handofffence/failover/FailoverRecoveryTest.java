@@ -259,7 +259,8 @@ class FailoverRecoveryTest {
   @Tag("slow")
   @Test
   void jobInARetryDelay_becomesAmbiguousAndKeepsItsDelay() {
-    var retryAfterThreeDays = RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofDays(3)));
+    var retryAfterThreeDays =
+        RetryPolicy.maxAttempts(2).backoff(Duration.ofDays(3), Duration.ofDays(3)).jitter(0);
     for (ProviderSafety safety : ProviderSafety.values()) {
       merchant.queue.enqueueAndCommit(
           Merchant.contract(safety).request("order", "10 EUR").retryPolicy(retryAfterThreeDays));

@@ -111,8 +111,7 @@ class ScheduledRequestTest {
             .label("customer.email", "alice@example.com")
             .label("plan", "gold");
     WorkRequest<String, String> timed = plain.runAt(START);
-    WorkRequest<String, String> fixedAttempts =
-        plain.retryPolicy(RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofHours(1))));
+    WorkRequest<String, String> fixedAttempts = plain.retryPolicy(RetryPolicy.maxAttempts(2));
     List<WorkRequest<String, String>> requests = List.of(delayed, timed, fixedAttempts, plain);
     for (int month = 0; month < requests.size(); month++) {
       queue.schedule(monthly(requests.get(month)));

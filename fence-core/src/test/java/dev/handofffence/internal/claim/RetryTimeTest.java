@@ -11,10 +11,8 @@ import dev.handofffence.internal.store.Claim;
 import java.math.BigInteger;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -79,51 +77,10 @@ class RetryTimeTest {
         millis.min(BigInteger.valueOf(Duration.ofDays(300).toMillis())).longValueExact());
   }
 
+  /** An attempt whose lease was lost may never have started. */
   @Test
-  void schedule_usesNextEntry() throws SQLException {
-    UUID work = insertWithRetrySchedule(0, 60, 24 * 60 * 200);
-
-    failOnce(work);
-
-    assertThat(dueAfterEnqueue(work)).isEqualTo(Duration.ofHours(1));
-  }
-
-  @Test
-  void schedule_skipsMissedEntries() throws SQLException {
-    UUID work = insertWithRetrySchedule(0, 60, 120, 24 * 60 * 200);
-    backdateEnqueue(work, "121 minutes");
-
-    failOnce(work);
-
-    assertThat(dueAfterEnqueue(work)).isEqualTo(Duration.ofDays(200));
-  }
-
-  @Test
-  void schedule_usesEachEntryOnce() throws SQLException {
-    UUID work = insertWithRetrySchedule(0, 60, 120);
-    // The second attempt is claimed before its scheduled time.
-    store.change("dispatch", work, "attempt = 1");
-
-    failOnce(work);
-
-    assertThat(dueAfterEnqueue(work)).isEqualTo(Duration.ofHours(2));
-  }
-
-  @Test
-  void exhaustedSchedule_failsJob() throws SQLException {
-    UUID work = insertWithRetrySchedule(0, 60, 120);
-    backdateEnqueue(work, "120 minutes 30 seconds");
-
-    assertThat(failOnce(work)).isEqualTo(NextState.FAILED);
-  }
-
-  /**
-   * An attempt whose lease was lost may never have started. It is repeated after the one-minute
-   * backoff, instead of at the next time in the retry schedule.
-   */
-  @Test
-  void lostLease_doesNotConsumeScheduleEntry() throws SQLException {
-    UUID work = insertWithRetrySchedule(0, 60);
+  void lostLease_doesNotConsumeAnAttempt() throws SQLException {
+    UUID work = insertJob(ONE_MINUTE_BACKOFF);
     Claim lost = worker.claim(work);
     store.expireLease(work);
 
@@ -234,37 +191,12 @@ class RetryTimeTest {
     return store.write(testContract(retry));
   }
 
-  /**
-   * Inserts a job with a retry schedule. Each argument is one attempt's due time, in minutes after
-   * the job was enqueued.
-   */
-  private static UUID insertWithRetrySchedule(long... minutes) {
-    WorkContract<String, String> contract = testContract(ONE_MINUTE_BACKOFF);
-    UUID work = store.write(contract);
-    String offsets =
-        Arrays.stream(minutes)
-            .mapToObj(offset -> String.valueOf(offset * 60_000_000))
-            .collect(Collectors.joining(","));
-    store.database.executeWithoutTriggers(
-        "UPDATE durable.contract SET attempt_offsets = '{%s}', max_attempts = %d WHERE name = '%s'"
-            .formatted(offsets, minutes.length, contract.name()));
-    return work;
-  }
-
   private static WorkContract<String, String> testContract(RetryPolicy retry) {
     return Store.testContract(ProviderSafety.IDEMPOTENT, retry);
   }
 
-  private static void backdateEnqueue(UUID work, String interval) {
-    store.change("work", work, "enqueued_at = enqueued_at - interval '" + interval + "'");
-  }
-
   private static Duration dueAfterOutcome(UUID work) {
     return difference("d.due_at", "max(p.settled_at)", work);
-  }
-
-  private static Duration dueAfterEnqueue(UUID work) {
-    return difference("d.due_at", "max(w.enqueued_at)", work);
   }
 
   private static Duration difference(String later, String earlier, UUID work) {

@@ -131,7 +131,7 @@ class EnqueueSqlTest {
           """
           INSERT INTO durable.contract
           SELECT contract_key + n, name || n, version, payload_format, result_format, provider_safety, max_attempts,
-              retry_initial, retry_maximum, max_age, attempt_offsets, lease_duration, attempt_timeout
+              retry_initial, retry_maximum, max_age, lease_duration, attempt_timeout
           FROM durable.contract, generate_series(1, 5000) AS n
           """);
       Map<String, Integer> largeStorePages = pages(connection, "many");

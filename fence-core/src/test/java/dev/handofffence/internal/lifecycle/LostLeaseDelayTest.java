@@ -133,7 +133,6 @@ class LostLeaseDelayTest {
             max,
             0,
             null,
-            List.of(),
             MemoryJob.LEASE,
             MemoryJob.TIMEOUT);
     var identity = new Job.Identity(1, job.id(), 1, policy, MemoryJob.ENQUEUED_AT);

@@ -35,17 +35,7 @@ record MemoryJob(Job job) {
     Duration delay = Duration.ofSeconds(1);
     Policy policy =
         new Policy(
-            "none",
-            safety,
-            window(safety),
-            maxAttempts,
-            delay,
-            delay,
-            0,
-            null,
-            List.of(),
-            LEASE,
-            TIMEOUT);
+            "none", safety, window(safety), maxAttempts, delay, delay, 0, null, LEASE, TIMEOUT);
     JobRow row = new JobRow();
     row.dueAt = ENQUEUED_AT;
     row.deadline = deadline;

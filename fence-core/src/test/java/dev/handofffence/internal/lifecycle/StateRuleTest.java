@@ -124,9 +124,6 @@ class StateRuleTest {
         unkeyed attempts=1: attempt retry, retry -> state ready, attempts 0
         unkeyed budget=3s: attempt retry, attempt retry -> state failed
         unkeyed budget=1m: attempt retry, wait 1h, attempt retry -> state ready, budget 59s
-        unkeyed schedule: attempt retry -> due 1m
-        unkeyed schedule: wait 2m, attempt retry -> due 58m
-        unkeyed schedule: wait 1h, attempt retry -> state failed
         unkeyed budget=1m: attempt retry, lost unknown -> budget 59s
         unkeyed budget=1m: attempt unknown -> budget 1m
         unkeyed attempts=1 99-lost-leases: claim, end expired -> state ready

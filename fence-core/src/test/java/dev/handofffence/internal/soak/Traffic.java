@@ -21,13 +21,9 @@ final class Traffic {
 
   private static final int MAX_UNFINISHED_JOBS = 150;
   private static final int MAX_BATCH_SIZE = 30;
-  private static final RetryPolicy RETRY_SCHEDULE =
-      RetryPolicy.schedule(
-              List.of(
-                  Duration.ZERO,
-                  Duration.ofMillis(700),
-                  Duration.ofSeconds(2),
-                  Duration.ofSeconds(6)))
+  private static final RetryPolicy OWN_RETRY_POLICY =
+      RetryPolicy.maxAttempts(4)
+          .backoff(Duration.ofMillis(700), Duration.ofSeconds(4))
           .maxAge(Duration.ofSeconds(20));
   private static final Set<Problem> EXPECTED_PROBLEMS =
       Set.of(Problem.SCOPE_DISABLED, Problem.DEADLINE_PASSED);
@@ -75,7 +71,7 @@ final class Traffic {
     return switch (random.nextInt(10)) {
       case 0 -> request.delay(Duration.ofMillis(random.nextInt(20_000)));
       case 1 -> request.deadline(Instant.now().plusMillis(random.nextInt(5_000)));
-      case 2 -> request.retryPolicy(RETRY_SCHEDULE);
+      case 2 -> request.retryPolicy(OWN_RETRY_POLICY);
       default -> request;
     };
   }

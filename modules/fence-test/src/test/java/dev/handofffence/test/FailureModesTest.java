@@ -32,7 +32,6 @@ import java.net.SocketTimeoutException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.time.Duration;
-import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
 import java.util.function.Function;
@@ -410,10 +409,11 @@ final class FailureModesTest {
   }
 
   @Test
-  void retrySchedule_chargesTwiceOnlyIfTheWindowExceedsTheKeyLifetime() {
+  void longBackoff_chargesTwiceOnlyIfTheWindowExceedsTheKeyLifetime() {
     // The fake provider remembers a provider key for one day. The "unsafe" contract wrongly
     // declares an idempotency window of seven days.
-    RetryPolicy afterThreeDays = RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofDays(3)));
+    RetryPolicy afterThreeDays =
+        RetryPolicy.maxAttempts(2).backoff(Duration.ofDays(3), Duration.ofDays(3)).jitter(0);
     var safeContract = CONTRACT.retryPolicy(afterThreeDays);
     var unsafeContract =
         WorkContract.of("unsafe", String.class, String.class, ProviderSafety.PROVIDER_KEYED)

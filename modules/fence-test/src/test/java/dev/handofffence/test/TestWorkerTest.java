@@ -111,10 +111,10 @@ final class TestWorkerTest {
   }
 
   @Test
-  void scheduledRetries_runOnTime() {
+  void retries_runOnTime() {
     failNextCalls(2);
     RetryPolicy policy =
-        RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofMinutes(10), Duration.ofHours(3)));
+        RetryPolicy.maxAttempts(3).backoff(Duration.ofMinutes(55), Duration.ofHours(2)).jitter(0);
     Work<String, String> work = worker.run(CONTRACT.request("mail-1", "hello").retryPolicy(policy));
     assertThat(work.attempt()).isEqualTo(1);
     worker.advance(Duration.ofHours(2));

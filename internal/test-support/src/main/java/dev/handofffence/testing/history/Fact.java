@@ -3,7 +3,6 @@ package dev.handofffence.testing.history;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -340,8 +339,6 @@ sealed interface Fact {
   /**
    * A {@code contract} row.
    *
-   * @param retrySchedule the retry schedule as offsets from the enqueue time; empty if there is
-   *     none
    * @param hasCallback whether a worker has declared a completion callback
    */
   record Contract(
@@ -351,7 +348,6 @@ sealed interface Fact {
       Duration retryMaximum,
       double jitter,
       @Nullable Duration idempotencyWindow,
-      List<Duration> retrySchedule,
       Duration lease,
       Duration attemptTimeout,
       boolean hasCallback) {

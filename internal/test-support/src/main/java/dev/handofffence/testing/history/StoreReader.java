@@ -19,9 +19,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.temporal.ChronoUnit;
-import java.util.Arrays;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
@@ -39,7 +37,7 @@ final class StoreReader {
   /** Selects the contracts, with all durations in microseconds. */
   private static final String CONTRACTS =
       """
-      SELECT contract_key, provider_safety, max_attempts, attempt_offsets, retry_jitter,
+      SELECT contract_key, provider_safety, max_attempts, retry_jitter,
              name IN (SELECT contract_name FROM durable.callback WHERE declared_at IS NOT NULL) AS has_callback,
              extract(epoch FROM retry_initial) * 1000000 AS retry_initial,
              extract(epoch FROM retry_maximum) * 1000000 AS retry_maximum,
@@ -282,17 +280,9 @@ final class StoreReader {
         row.getObject("idempotency_window") == null
             ? null
             : micros(row.getLong("idempotency_window")),
-        retrySchedule(row),
         micros(row.getLong("lease_duration")),
         micros(row.getLong("attempt_timeout")),
         row.getBoolean("has_callback"));
-  }
-
-  private static List<Duration> retrySchedule(ResultSet row) throws SQLException {
-    var offsets = row.getArray("attempt_offsets");
-    return offsets == null
-        ? List.of()
-        : Arrays.stream((Long[]) offsets.getArray()).map(StoreReader::micros).toList();
   }
 
   private void work(ResultSet row) throws SQLException {

@@ -426,18 +426,10 @@ record WorkHistory(UUID id, List<Fact> facts) {
                 .anyMatch(contract -> !end.isAfter(repeat.at().plus(contract.attemptTimeout()))));
   }
 
-  /** Returns the earliest due time allowed by the enqueue request and the retry schedule. */
-  Instant earliestDueTime(int attempt) {
-    return all(Work.class)
-        .map(row -> row.at().plus(delay(row.contract().retrySchedule(), attempt)))
-        .findFirst()
-        .orElse(Instant.MIN);
-  }
-
-  private Duration delay(List<Duration> retrySchedule, int attempt) {
-    return retrySchedule.isEmpty()
-        ? enqueueResults().map(Enqueued::delay).findFirst().orElse(Duration.ZERO)
-        : retrySchedule.get(Math.min(attempt, retrySchedule.size()) - 1);
+  /** Returns the earliest due time allowed by the enqueue request. */
+  Instant earliestDueTime() {
+    Duration delay = enqueueResults().map(Enqueued::delay).findFirst().orElse(Duration.ZERO);
+    return all(Work.class).map(row -> row.at().plus(delay)).findFirst().orElse(Instant.MIN);
   }
 
   /** Returns whether the epoch had been replaced by the given time. */
@@ -514,13 +506,12 @@ record WorkHistory(UUID id, List<Fact> facts) {
 
   /**
    * Returns whether the second claim began before the retry delay had elapsed. The result is false
-   * if the delay cannot be checked. That happens if the contract has a retry schedule, or if later
-   * evidence has changed the time at which the first permit was settled.
+   * if the delay cannot be checked. That happens if later evidence has changed the time at which
+   * the first permit was settled.
    */
   boolean isPremature(ConsecutiveClaims pair) {
     return !pair.first().isSettledAfter(pair.next().at())
         && contract()
-            .filter(contract -> contract.retrySchedule().isEmpty())
             .map(contract -> pair.next().at().minus(contract.delayAfter(pair.first().attempt())))
             .anyMatch(pair.first()::isSettledAfter);
   }

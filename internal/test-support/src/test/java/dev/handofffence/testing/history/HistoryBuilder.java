@@ -53,7 +53,6 @@ final class HistoryBuilder {
             /* idempotencyWindow= */ safety.equals("provider_keyed")
                 ? Duration.ofSeconds(10)
                 : null,
-            /* retrySchedule= */ List.of(),
             /* lease= */ Duration.ofMillis(500),
             /* attemptTimeout= */ Duration.ofSeconds(5),
             /* hasCallback= */ true);

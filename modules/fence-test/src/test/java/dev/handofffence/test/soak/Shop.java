@@ -44,7 +44,7 @@ final class Shop {
       List.of(
           RetryPolicy.maxAttempts(1),
           RetryPolicy.maxAttempts(2).backoff(Duration.ofHours(2), Duration.ofHours(9)),
-          RetryPolicy.schedule(List.of(Duration.ZERO, Duration.ofDays(3), Duration.ofDays(7))));
+          RetryPolicy.maxAttempts(3).backoff(Duration.ofDays(3), Duration.ofDays(4)).jitter(0));
 
   final Database database;
   final Random random;

@@ -23,7 +23,7 @@ record Unattended(Shop shop) {
 
   private static final Duration DAY = Duration.ofHours(25);
 
-  /** Longer than every start time, retry schedule and pending timeout. */
+  /** Longer than every start time, series of retries and pending timeout. */
   private static final Duration LONGEST_WAIT = Charge.LONG_PENDING_TIMEOUT.plus(DAY);
 
   /** A lookup that only finds the sender gone changes nothing visible, so one day is too few. */
