@@ -12,7 +12,6 @@ import dev.handofffence.store.RetentionPolicy;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -91,8 +90,6 @@ class DocumentedLimitsTest {
         Named.of(
             "key TTL not above work TTL",
             () -> RetentionPolicy.of(Duration.ofDays(30), Duration.ofDays(30))),
-        Named.of("no states", () -> retention().onlyStates(Set.of())),
-        Named.of("non-final states", () -> retention().onlyStates(Set.of(WorkState.SUSPENDED))),
         Named.of("empty role name", () -> DatabaseRoles.of("a", "", "c")),
         Named.of("a long role", () -> DatabaseRoles.of("a", "b".repeat(64), "c")),
         Named.of("duplicate role name", () -> DatabaseRoles.of("a", "b", "c").retention("a")),
@@ -131,10 +128,6 @@ class DocumentedLimitsTest {
 
   private static Worker.Builder polling(Duration min, Duration max) {
     return worker().pollInterval(min, max);
-  }
-
-  private static RetentionPolicy retention() {
-    return RetentionPolicy.of(DAY, YEAR);
   }
 
   /**

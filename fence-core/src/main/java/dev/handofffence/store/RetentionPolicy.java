@@ -3,11 +3,8 @@ package dev.handofffence.store;
 import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
-import dev.handofffence.WorkState;
 import java.time.Duration;
-import java.util.EnumSet;
 import java.util.Map;
-import java.util.Set;
 
 /**
  * Specifies what {@link WorkStore#purge} keeps. Ages are measured by the database clock.
@@ -40,26 +37,12 @@ public sealed interface RetentionPolicy permits DefaultRetentionPolicy {
    *     {@link #MAX_TTL}
    */
   static RetentionPolicy of(Duration work, Duration keys) {
-    return new DefaultRetentionPolicy(
-        work,
-        keys,
-        EnumSet.of(WorkState.SUCCEEDED, WorkState.FAILED, WorkState.CANCELED),
-        Map.of());
+    return new DefaultRetentionPolicy(work, keys, Map.of());
   }
 
   /**
-   * {@return a copy of this policy that removes only jobs in the given states}
-   *
-   * @param states one or more of SUCCEEDED, FAILED and CANCELED
-   * @throws FenceException {@link Problem#INVALID_REQUEST} if the set is empty or contains another
-   *     state; also if an earlier call has excluded one of the states
-   */
-  @CheckReturnValue
-  RetentionPolicy onlyStates(Set<WorkState> states);
-
-  /**
-   * Gives one contract its own durations and states. Operator commands are kept as long as the keys
-   * of any contract.
+   * Gives one contract its own durations. Operator commands are kept as long as the keys of any
+   * contract.
    *
    * @param contract the contract name. If the store does not know it, a purge logs a warning, and
    *     keeps the jobs of contracts without their own policy at least as long as this policy would
@@ -82,9 +65,6 @@ public sealed interface RetentionPolicy permits DefaultRetentionPolicy {
    * than {@code work}}
    */
   Duration keys();
-
-  /** {@return the final states of the jobs to remove} */
-  Set<WorkState> states();
 
   /** {@return the policies that replace this one for individual contracts, by contract name} */
   Map<String, RetentionPolicy> contracts();

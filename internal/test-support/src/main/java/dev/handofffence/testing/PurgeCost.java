@@ -26,7 +26,7 @@ public record PurgeCost(int jobs, int keys, int statements) {
         PreparedStatement purge =
             connection.prepareStatement(
                 """
-                SELECT (durable.remove_finished_work(604800, '{succeeded}', c.name, c.start, 1000)).removed,
+                SELECT (durable.remove_finished_work(604800, c.name, c.start, 1000)).removed,
                        (durable.remove_expired_keys(604800, c.name, c.start, 1000)).removed
                 FROM (SELECT ?::text, durable.first_id_at('epoch')) AS c (name, start)
                 """)) {

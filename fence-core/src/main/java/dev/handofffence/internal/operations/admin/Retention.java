@@ -4,12 +4,10 @@ import static dev.handofffence.internal.operations.admin.RetentionSql.KEYS;
 import static dev.handofffence.internal.operations.admin.RetentionSql.WORK;
 import static dev.handofffence.internal.store.ScopedSql.NO_WORK;
 
-import dev.handofffence.WorkState;
 import dev.handofffence.generated.Tables;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.operations.view.Views;
 import dev.handofffence.internal.sql.Binds;
-import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
@@ -21,12 +19,10 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collections;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -175,17 +171,13 @@ final class Retention {
     private RetentionPolicy generalPolicy() {
       Duration work = policy.work();
       Duration keys = policy.keys();
-      Set<WorkState> states = EnumSet.copyOf(policy.states());
       for (var each : policy.contracts().entrySet()) {
         if (!contracts.contains(each.getKey())) {
           work = Collections.max(List.of(work, each.getValue().work()));
           keys = Collections.max(List.of(keys, each.getValue().keys()));
-          states.retainAll(each.getValue().states());
         }
       }
-      return states.isEmpty()
-          ? RetentionPolicy.of(RetentionPolicy.MAX_TTL.minusDays(1), RetentionPolicy.MAX_TTL)
-          : RetentionPolicy.of(work, keys).onlyStates(states);
+      return RetentionPolicy.of(work, keys);
     }
 
     private Cursor removeCommands(Cursor cursor) throws SQLException {
@@ -200,11 +192,7 @@ final class Retention {
     }
 
     private Cursor removeJobs(Cursor cursor) throws SQLException {
-      String[] states = policyAt(cursor).states().stream().map(Enums::text).toArray(String[]::new);
-      Row batch =
-          call(
-              RetentionSql.REMOVE_WORK,
-              binds(policyAt(cursor).work(), cursor).set(RetentionSql.STATES, states));
+      Row batch = call(RetentionSql.REMOVE_WORK, binds(policyAt(cursor).work(), cursor));
       examined += batch.get(WORK.EXAMINED);
       jobs += batch.get(WORK.REMOVED);
       return advance(cursor, batch.get(WORK.LAST_WORK));

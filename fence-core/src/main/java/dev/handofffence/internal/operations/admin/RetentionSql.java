@@ -31,11 +31,10 @@ final class RetentionSql {
   static final Param<UUID> AFTER_WORK = param("after_work", SQLDataType.UUID);
 
   static final Param<Integer> MAX_ROWS = param("max_rows", SQLDataType.INTEGER);
-  static final Param<String[]> STATES = param("states", SQLDataType.CLOB.array());
 
   /** The function call that purges a batch of finished jobs. */
   static final RemoveFinishedWork WORK =
-      REMOVE_FINISHED_WORK(TTL_SECONDS, STATES, CONTRACT, AFTER_WORK, MAX_ROWS);
+      REMOVE_FINISHED_WORK(TTL_SECONDS, CONTRACT, AFTER_WORK, MAX_ROWS);
 
   /** The function call that deletes a batch of tombstones. */
   static final RemoveExpiredKeys KEYS =
