@@ -29,6 +29,16 @@ class WorkContractTest {
   }
 
   @Test
+  void shortTimeout_limitsTheLeaseOnlyWhileItApplies() {
+    var tight =
+        WorkContract.of("pay", String.class, String.class, ProviderSafety.IDEMPOTENT)
+            .timeout(Duration.ofSeconds(2));
+
+    assertThat(tight.leaseDuration()).hasSeconds(2);
+    assertThat(tight.timeout(Duration.ofMinutes(5)).leaseDuration()).hasSeconds(30);
+  }
+
+  @Test
   void version_defaultsToOne() {
     assertThat(WorkContract.of("c", String.class, Void.class, ProviderSafety.IDEMPOTENT))
         .hasToString("c/1");
