@@ -2,6 +2,7 @@ package dev.handofffence;
 
 import dev.handofffence.internal.validation.Arguments;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +21,19 @@ final class WorkExits {
       if (reference != null) {
         Arguments.reference(reference);
       }
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+      return other instanceof WorkExits.Succeeded<?> exit
+          && Objects.deepEquals(result, exit.result)
+          && Objects.equals(reference, exit.reference)
+          && explanation.equals(exit.explanation);
+    }
+
+    @Override
+    public int hashCode() {
+      return Objects.hash(reference, explanation);
     }
 
     @Override
