@@ -187,7 +187,7 @@ class KeptResultTest {
     Evidence<R> found =
         source == Source.RECONCILER
             ? applied
-            : Evidence.allOf(List.of(Evidence.<R>rejected("invalid").reference("op-0"), applied));
+            : Evidence.allOf(List.of(Evidence.rejected("invalid", "op-0"), applied));
     WorkExit<R> exit =
         source == Source.EXECUTOR ? WorkExit.succeeded(result) : WorkExit.ambiguous("timeout");
     Worker.Builder worker =

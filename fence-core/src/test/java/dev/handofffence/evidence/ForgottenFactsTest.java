@@ -173,7 +173,7 @@ class ForgottenFactsTest {
 
     shop.resolve(shop.byId(ORDER), Shop.evidence(only));
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
-    shop.resolve(shop.byId(ORDER), Evidence.<String>reversed("returned").reference(only.reference));
+    shop.resolve(shop.byId(ORDER), Evidence.reversed("returned", only.reference));
 
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.NO);
   }

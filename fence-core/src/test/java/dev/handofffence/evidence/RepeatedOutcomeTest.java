@@ -71,7 +71,7 @@ class RepeatedOutcomeTest {
     shop.attempt(ORDER);
     String debit = shop.bank.first(ORDER).decline().reference;
 
-    shop.correct(shop.byId(ORDER), Evidence.<String>reversed("R01").reference(debit));
+    shop.correct(shop.byId(ORDER), Evidence.reversed("R01", debit));
 
     shop.run();
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.NO);

@@ -32,8 +32,7 @@ class OperatorReferenceTest {
   private static final WorkExit<String> SUCCESS = WorkExit.succeeded("paid", "po_1");
   private static final WorkExit<String> TIMEOUT = WorkExit.ambiguous("timeout");
   private static final Evidence<String> PAID = Evidence.applied("paid").reference("po_1");
-  private static final Evidence<String> RETURNED =
-      Evidence.<String>rejected("returned").reference("po_1");
+  private static final Evidence<String> RETURNED = Evidence.rejected("returned", "po_1");
   private static final WorkFilter JANUARY = WorkFilter.byKey("january");
   private static final WorkFilter FEBRUARY = WorkFilter.byKey("february");
 

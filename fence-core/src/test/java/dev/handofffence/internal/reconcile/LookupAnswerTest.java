@@ -60,9 +60,7 @@ class LookupAnswerTest {
 
   static Stream<Evidence<String>> negativeAnswers() {
     return Stream.of(
-        Evidence.ruledOut(),
-        Evidence.rejected("declined"),
-        Evidence.<String>rejected("declined").reference("op_1"));
+        Evidence.ruledOut(), Evidence.rejected("declined"), Evidence.rejected("declined", "op_1"));
   }
 
   @ParameterizedTest
@@ -206,8 +204,7 @@ class LookupAnswerTest {
     fixture.finish(claim, Exit.UNKNOWN);
     store.change("dispatch", work, "reconcile_at = '2000-01-01', quiet_since = '2000-01-01'");
     Evidence<String> answer =
-        Evidence.allOf(
-            List.of(Evidence.unknown(), Evidence.<String>rejected("declined").reference("op_1")));
+        Evidence.allOf(List.of(Evidence.unknown(), Evidence.rejected("declined", "op_1")));
     var definition =
         WorkDefinition.of(CONTRACT)
             .execute(job -> WorkExit.succeeded("unused"))
@@ -285,9 +282,7 @@ class LookupAnswerTest {
 
   private static <R> Evidence<R> paidAfterADecline(R result) {
     return Evidence.allOf(
-        List.of(
-            Evidence.<R>rejected("declined").reference("op_1"),
-            Evidence.applied(result).reference("op_2")));
+        List.of(Evidence.rejected("declined", "op_1"), Evidence.applied(result).reference("op_2")));
   }
 
   private String storedResults() {
