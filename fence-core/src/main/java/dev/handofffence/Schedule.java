@@ -22,7 +22,7 @@ import java.util.Optional;
  *
  * <p>Each job gets all settings of the schedule's {@link WorkRequest}, such as its labels,
  * description and ordering key. A delay counts from when the run is enqueued, and runs are skipped
- * once the deadline has passed. The request can have up to 18 headers.
+ * once they could no longer start before the deadline. The request can have up to 18 headers.
  *
  * <p><b>For billing, use a calendar schedule:</b> {@link #daily}, {@link #weekly} or {@link
  * #monthly}. It runs once per period, even if its day, time or time zone changes, and it enqueues

@@ -126,6 +126,19 @@ class StoredRequestTest {
   }
 
   @Test
+  void delayBeyondTheDeadline_rejectsNewJobButNotDuplicate() {
+    var request = request("delayed", "x").deadline(Instant.now().plus(Duration.ofDays(2)));
+    var tooLate = request.delay(Duration.ofDays(3));
+
+    assertRejected(Problem.DEADLINE_PASSED, () -> fixture.queue().enqueueAndCommit(tooLate));
+    assertRejected(
+        Problem.DEADLINE_PASSED,
+        () -> fixture.queue().enqueueAllAndCommit(List.of(request("prompt", "x"), tooLate)));
+    EnqueueResult work = enqueue(request.delay(Duration.ofDays(1)));
+    assertThat(enqueue(tooLate)).matches(duplicateOf(work));
+  }
+
+  @Test
   void pastDeadline_rejectsNewJobButNotDuplicate() {
     Instant past = Instant.parse("2001-01-01T00:00:00Z");
     EnqueueResult work = enqueue(request("k8", "x"));

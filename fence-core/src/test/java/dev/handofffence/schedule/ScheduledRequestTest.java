@@ -169,6 +169,19 @@ class ScheduledRequestTest {
   }
 
   @Test
+  void runWhoseDelayEndsAfterTheDeadline_isSkipped() {
+    var request = request("alice").deadline(BILLING_TIME.plus(Duration.ofDays(1)));
+    queue.schedule(monthly(request.delay(Duration.ofDays(2))));
+
+    runAt(BILLING_TIME);
+
+    assertThat(enqueued).isEmpty();
+    var schedule = operator.schedules().list("", 1).get(0);
+    assertThat(schedule.skippedRuns()).isOne();
+    assertThat(schedule.error()).isEmpty();
+  }
+
+  @Test
   void requestWithoutRoomForTheHeadersOfARun_isRefused() {
     WorkRequest<String, String> request = request("alice");
     for (int i = 0; i < 18; i++) {

@@ -87,7 +87,7 @@ final class RequestTable {
 
   /** The columns that {@link DiagnosisSql} needs to find out why a job was not inserted. */
   static final ArrayTable<NewWork> IDENTITIES =
-      new ArrayTable<>(List.of(WORK_ID, CONTRACT_NAME, IDEMPOTENCY_KEY, DEADLINE));
+      new ArrayTable<>(List.of(WORK_ID, CONTRACT_NAME, IDEMPOTENCY_KEY, DELAY, DEADLINE));
 
   private RequestTable() {}
 
