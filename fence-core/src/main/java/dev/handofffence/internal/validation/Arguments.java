@@ -25,7 +25,13 @@ public final class Arguments {
 
   /** These can be thrown both before and after an effect, so they say nothing about the outcome. */
   private static final Set<Class<?>> TOO_BROAD =
-      Set.of(Throwable.class, Exception.class, RuntimeException.class, IOException.class);
+      Set.of(
+          Throwable.class,
+          Exception.class,
+          RuntimeException.class,
+          IOException.class,
+          NullPointerException.class,
+          FenceException.class);
 
   private Arguments() {}
 

@@ -83,12 +83,19 @@ public final class LostResponses {
 
   /** Returns whether the exit that a mapping has returned for an exception breaks the rule. */
   public static boolean isBrokenBy(Function<?, ?> mapping, Exception thrown, WorkExit<?> exit) {
-    if (!(exit instanceof WorkExit.NoEffect<?> || exit instanceof WorkExit.Rejected<?>)) {
-      return false;
-    }
     return mapping instanceof OfAdapter<?, ?>
-        ? isTimeout(thrown) && !isOneOf(CONNECT_FAILURES, thrown)
-        : mayHaveLostResponse(thrown, Collections.newSetFromMap(new IdentityHashMap<>()));
+        ? deniesEffect(exit) && isTimeout(thrown) && !isOneOf(CONNECT_FAILURES, thrown)
+        : deniesLostResponse(thrown, exit);
+  }
+
+  /** Applies the rule without the allowance for adapters. */
+  public static boolean deniesLostResponse(Exception thrown, WorkExit<?> exit) {
+    return deniesEffect(exit)
+        && mayHaveLostResponse(thrown, Collections.newSetFromMap(new IdentityHashMap<>()));
+  }
+
+  private static boolean deniesEffect(WorkExit<?> exit) {
+    return exit instanceof WorkExit.NoEffect<?> || exit instanceof WorkExit.Rejected<?>;
   }
 
   /**
