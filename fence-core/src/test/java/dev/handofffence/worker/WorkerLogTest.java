@@ -7,6 +7,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExit;
+import dev.handofffence.WorkListener;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Keys;
@@ -17,6 +18,7 @@ import dev.handofffence.testing.CapturedLog;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import javax.net.ssl.SSLHandshakeException;
@@ -57,6 +59,7 @@ class WorkerLogTest {
 
     assertThat(log.text()).containsOnlyOnce("the provider says no");
     assertThat(log.text().lines()).hasSizeLessThan(100);
+    assertThat(errors()).hasSize(1);
   }
 
   @Test
@@ -113,6 +116,54 @@ class WorkerLogTest {
                 }));
 
     assertThat(log.text()).containsOnlyOnce("a bug").contains("callback call 1 failed");
+    assertThat(errors()).hasSize(1);
+  }
+
+  @Test
+  void bugAfterAMappedException_isAnError() {
+    store.enqueue(contract);
+
+    run(
+        WorkDefinition.of(contract)
+            .execute(
+                work -> {
+                  WorkExit<String> exit =
+                      work.handOff(tx -> true)
+                          .ifThrown(
+                              UnsupportedOperationException.class,
+                              e -> WorkExit.rejected("declined"))
+                          .thenSend(
+                              key -> {
+                                throw new UnsupportedOperationException();
+                              });
+                  throw new IllegalStateException("a bug after " + exit);
+                }));
+
+    assertThat(errors()).hasSize(1);
+    assertThat(log.text()).contains("a bug after");
+  }
+
+  @Test
+  void failingListener_logsOneError() {
+    IntStream.range(0, 3).forEach(i -> store.enqueue(contract));
+    WorkListener broken =
+        new WorkListener() {
+          @Override
+          public void onAttemptStarted(Event event) {
+            throw new IllegalStateException("a bug");
+          }
+        };
+
+    Worker.builder(
+            WorkQueue.builder(DSL.using(store.runtime(), SQLDialect.POSTGRES))
+                .listener(broken)
+                .build())
+        .dispatcher(store.dispatcher())
+        .register(Body.executor(contract, WorkerFixture.succeeding()))
+        .runOnce(3, WorkerFixture.TIMEOUT);
+
+    assertThat(errors()).hasSize(1);
+    assertThat(log.text()).containsOnlyOnce("a bug");
   }
 
   @Test
@@ -136,6 +187,11 @@ class WorkerLogTest {
 
     assertThat(log.text())
         .containsOnlyOnce("started: contracts [" + contract + "], concurrency 5, encryption off");
+  }
+
+  /** Returns the lines that an error tracker reports by default. */
+  private List<String> errors() {
+    return log.text().lines().filter(line -> line.contains(" ERROR ")).toList();
   }
 
   private void run(WorkDefinition<String, String> definition) {
