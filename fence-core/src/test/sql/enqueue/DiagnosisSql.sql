@@ -35,23 +35,33 @@ select
     )
   ) as existing_state,
   (existing.effect = cast('no' as durable.effect)) as ended_without_effect,
-  (request.deadline_at <= pg_catalog.clock_timestamp()) as deadline_passed
-from unnest(cast(
-  :request_work_id
-  as uuid[]
-), cast(
-  :request_name
-  as text[]
-), cast(
-  :request_idempotency_key
-  as text[]
-), cast(
-  :request_deadline_at
-  as timestamp with time zone[]
-)) with ordinality as request (
+  (request.deadline_at <= (pg_catalog.clock_timestamp() + (coalesce(request.delay, 0) * interval '1 microsecond'))) as deadline_passed
+from unnest(
+  cast(
+    :request_work_id
+    as uuid[]
+  ),
+  cast(
+    :request_name
+    as text[]
+  ),
+  cast(
+    :request_idempotency_key
+    as text[]
+  ),
+  cast(
+    :request_delay
+    as bigint[]
+  ),
+  cast(
+    :request_deadline_at
+    as timestamp with time zone[]
+  )
+) with ordinality as request (
   work_id,
   name,
   idempotency_key,
+  delay,
   deadline_at,
   ordinality
 )

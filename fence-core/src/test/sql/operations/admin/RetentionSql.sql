@@ -31,16 +31,7 @@ from durable.remove_expired_keys(:ttl_seconds, :contract, cast(:after_work as uu
 
 -- RetentionSql.REMOVE_WORK
 select remove_finished_work.last_work, remove_finished_work.examined, remove_finished_work.removed
-from durable.remove_finished_work(
-  :ttl_seconds,
-  cast(
-    :states
-    as text[]
-  ),
-  :contract,
-  cast(:after_work as uuid),
-  :max_rows
-);
+from durable.remove_finished_work(:ttl_seconds, :contract, cast(:after_work as uuid), :max_rows);
 
 -- RetentionSql.REMOVE_WORKERS
 select durable.remove_workers(

@@ -52,17 +52,18 @@ public final class Internals {
             .database
             .queryValue(
                 """
-                SELECT concat_ws(' ', upper(provider_safety::text), extract(epoch FROM idempotency_window)::bigint)
+                SELECT concat_ws(' ', upper(provider_safety::text), (extract(epoch FROM attempt_timeout) * 1000)::bigint,
+                    extract(epoch FROM idempotency_window)::bigint)
                 FROM durable.contract WHERE name = '%s' ORDER BY contract_key LIMIT 1
                 """
                     .formatted(name))
             .split(" ", -1);
     WorkContract<?, ?> contract =
-        Declarations.withWindow(
-            WorkContract.of(name, String.class, String.class, ProviderSafety.valueOf(row[0])));
-    return row.length == 1
-        ? contract
-        : contract.idempotencyWindow(Duration.ofSeconds(Long.parseLong(row[1])));
+        WorkContract.of(name, String.class, String.class, ProviderSafety.valueOf(row[0]))
+            .timeout(Duration.ofMillis(Long.parseLong(row[1])));
+    return row.length == 2
+        ? Declarations.withWindow(contract)
+        : contract.idempotencyWindow(Duration.ofSeconds(Long.parseLong(row[2])));
   }
 
   /** Reviews a job as lease recovery does. Returns its state, or null if nothing was written. */

@@ -93,6 +93,17 @@ class AttemptTrackerTest {
     worker.awaitOutcomes();
   }
 
+  /** An attempt that starts shortly before its timeout would be interrupted during its send. */
+  @Test
+  void start_isOverdueWithinTheWorkersTimeout_ifTheJobHasALongerLease() throws Exception {
+    Duration day = Duration.ofDays(1);
+    var work = store.enqueue(contract.timeout(day).leaseDuration(day));
+
+    Attempt attempt = worker.claim(work, contract.timeout().dividedBy(2));
+
+    assertThat(attempt.lease().isStartOverdue(System.nanoTime())).isTrue();
+  }
+
   @Test
   void renewedLease_countsFromBeforeTheRenewalWasSent() throws Exception {
     Attempt attempt = worker.claim(Duration.ofMinutes(30));

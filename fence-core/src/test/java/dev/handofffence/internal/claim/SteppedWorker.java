@@ -2,6 +2,7 @@ package dev.handofffence.internal.claim;
 
 import static dev.handofffence.internal.Internals.identityOf;
 
+import dev.handofffence.WorkContract;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
@@ -46,6 +47,13 @@ public final class SteppedWorker implements AutoCloseable {
 
   SteppedWorker(Store store, DataSource runtime) throws SQLException {
     this(store, identityOf(store), runtime);
+  }
+
+  /** Creates a worker that declares its own settings, instead of those of the stored jobs. */
+  SteppedWorker(Store store, WorkContract<?, ?> declared) throws SQLException {
+    this.store = store;
+    this.leases = new Leases(identityOf(store), id, name -> declared, (name, scope) -> name);
+    this.connection = store.runtime().getConnection();
   }
 
   private SteppedWorker(Store store, StoreIdentity identity, DataSource runtime)

@@ -102,7 +102,11 @@ public final class WorkerParts implements AutoCloseable {
 
   /** Like {@link #claim()}, but by the worker's clock, the claim has the given age. */
   public Attempt claim(Duration age) throws SQLException {
-    UUID work = store.enqueue(definition.contract());
+    return claim(store.enqueue(definition.contract()), age);
+  }
+
+  /** Claims a job that is already enqueued. */
+  public Attempt claim(UUID work, Duration age) throws SQLException {
     Partition partition =
         new Partition(
             Long.parseLong(store.dispatch(work, "contract_key")),
