@@ -2,13 +2,17 @@ package dev.handofffence.dispatch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.Limit;
+import dev.handofffence.Provider;
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkContract;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkRows;
 import dev.handofffence.fixture.WorkerFixture;
+import dev.handofffence.worker.RunResult;
 import dev.handofffence.worker.Worker;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -21,6 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -192,6 +197,58 @@ class FairSchedulingTest {
     whileLocked(lost.subList(0, 5), () -> worker.runOnce(8, Duration.ofMinutes(5)));
 
     assertThat(store.permits(lost.get(5))).startsWith("unresolved");
+  }
+
+  @Test
+  void ownRetryPolicy_doesNotAffectPriority() {
+    var contract = Store.testContract(ProviderSafety.IDEMPOTENT);
+    enqueue(contract, QUIET_SCOPE, 10);
+    List<UUID> urgent =
+        IntStream.range(0, 10)
+            .mapToObj(
+                n ->
+                    store.enqueue(
+                        QUIET_SCOPE, contract, r -> r.priority(9).retryPolicy(Store.LONG_BACKOFF)))
+            .toList();
+
+    newWorker(4, contract).runOnce(10, Duration.ofMinutes(5));
+
+    assertThat(urgent).allMatch(FairSchedulingTest::hasSucceeded);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, false", "32, false", "32, true"})
+  void scopeWithManyRetryPolicies_getsNoMoreTurns(int concurrency, boolean hasLimit) {
+    var plain = Store.testContract(ProviderSafety.IDEMPOTENT);
+    var contract =
+        hasLimit
+            ? plain.provider(Provider.named(plain.name()).limit(Limit.concurrency(100)))
+            : plain;
+    store
+        .queue()
+        .scope("flood")
+        .enqueueAllAndCommit(
+            IntStream.range(0, 120)
+                .mapToObj(
+                    n -> Store.request(contract).retryPolicy(RetryPolicy.maxAttempts(1 + n % 12)))
+                .toList());
+    List<UUID> quiet = enqueue(contract, QUIET_SCOPE, 20);
+
+    RunResult result = newWorker(concurrency, contract).runOnce(20, Duration.ofMinutes(5));
+
+    assertThat(result.succeeded()).isEqualTo(20);
+    assertThat(quiet).filteredOn(FairSchedulingTest::hasSucceeded).hasSize(10);
+  }
+
+  @Test
+  void retryPoliciesOfOneScope_takeTurns() {
+    var contract = Store.testContract(ProviderSafety.IDEMPOTENT);
+    enqueue(contract.retryPolicy(Store.LONG_BACKOFF), QUIET_SCOPE, 6);
+    List<UUID> others = enqueue(contract, QUIET_SCOPE, 6);
+
+    newWorker(1, contract).runOnce(6, Duration.ofMinutes(5));
+
+    assertThat(others).filteredOn(FairSchedulingTest::hasSucceeded).hasSize(3);
   }
 
   private static void whileLocked(List<UUID> jobs, Runnable action) throws SQLException {

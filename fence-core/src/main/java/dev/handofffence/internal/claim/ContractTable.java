@@ -28,6 +28,11 @@ public final class ContractTable {
     return Objects.requireNonNull(rows.get(key));
   }
 
+  /** Returns the backlog of a partition whose contract has been read. */
+  public Backlog backlogOf(Partition partition) {
+    return new Backlog(get(partition.contractKey()).name(), partition.scopeKey());
+  }
+
   /** Reads the contracts that are not cached yet. Works with any of the service roles. */
   public void read(Connection connection, Collection<Long> keys) throws SQLException {
     long[] unknown =

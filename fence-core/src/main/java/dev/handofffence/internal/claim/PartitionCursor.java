@@ -12,6 +12,9 @@ public record PartitionCursor(Partition partition, long position) {
   /** The position before the first job. */
   public static final long FIRST = Long.MIN_VALUE;
 
+  /** The position after the last job, from which a claim can take only a probe. */
+  public static final long END = Long.MAX_VALUE;
+
   /** Returns whether there may be jobs before this position. */
   public boolean isAfterStart() {
     return position != FIRST;
@@ -19,6 +22,9 @@ public record PartitionCursor(Partition partition, long position) {
 
   /** Returns the position in seconds since 1970. */
   double seconds() {
+    if (position == END) {
+      return Double.POSITIVE_INFINITY;
+    }
     return position == FIRST ? Double.NEGATIVE_INFINITY : position / 1e6;
   }
 

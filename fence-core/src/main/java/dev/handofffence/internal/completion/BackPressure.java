@@ -1,6 +1,7 @@
 package dev.handofffence.internal.completion;
 
-import dev.handofffence.internal.completion.CompletionEvent.Backlog;
+import dev.handofffence.internal.claim.Backlog;
+import dev.handofffence.internal.completion.CompletionEvent.EventBacklog;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -67,7 +68,7 @@ final class BackPressure {
   }
 
   private static final class ContractLoad extends Load {
-    final Map<Backlog, Load> scopes = new HashMap<>();
+    final Map<EventBacklog, Load> scopes = new HashMap<>();
 
     // The moving averages that correspond to committedNanos.
     double committedCalls;
@@ -76,7 +77,7 @@ final class BackPressure {
     /** False while attempts end without a callback, as when their jobs wait for a webhook. */
     boolean expectsCallbacks = true;
 
-    Load scope(Backlog backlog) {
+    Load scope(EventBacklog backlog) {
       return scopes.computeIfAbsent(backlog, key -> new Load());
     }
 
@@ -130,7 +131,7 @@ final class BackPressure {
   }
 
   /** Records that an attempt has finished its job. */
-  synchronized void expectCallback(Backlog backlog) {
+  synchronized void expectCallback(EventBacklog backlog) {
     ContractLoad contract = contract(backlog.contract());
     if (contract.pending == 0) {
       contract.observedAt = nanoClock.getAsLong();
@@ -141,20 +142,20 @@ final class BackPressure {
   }
 
   /** Records that an attempt has left its job unfinished. */
-  synchronized void expectNoCallback(Backlog backlog) {
+  synchronized void expectNoCallback(EventBacklog backlog) {
     ContractLoad contract = contract(backlog.contract());
     contract.expectsCallbacks = contract.pending > 0;
   }
 
   /** Records that at most {@code jobs} are left, because other workers have taken the rest. */
-  public synchronized void expectAtMost(Backlog backlog, int jobs) {
+  public synchronized void expectAtMost(EventBacklog backlog, int jobs) {
     ContractLoad contract = contract(backlog.contract());
     Load scope = contract.scope(backlog);
     contract.setPending(scope, Math.min(scope.pending, jobs));
   }
 
   /** Records how long a call has been running. */
-  synchronized void running(Backlog backlog, long nanos) {
+  synchronized void running(EventBacklog backlog, long nanos) {
     ContractLoad contract = contract(backlog.contract());
     if (contract.isHang(nanos)) {
       contract.scope(backlog).recordHang(nanos, nanoClock.getAsLong());
@@ -166,7 +167,7 @@ final class BackPressure {
    *
    * @param jobs the number of its jobs that are no longer outstanding
    */
-  synchronized void finished(Backlog backlog, int jobs, long nanos, boolean hasCommitted) {
+  synchronized void finished(EventBacklog backlog, int jobs, long nanos, boolean hasCommitted) {
     long now = nanoClock.getAsLong();
     ContractLoad contract = contract(backlog.contract());
     Load scope = contract.scope(backlog);
@@ -178,7 +179,7 @@ final class BackPressure {
   }
 
   /** Whether the backlog's callbacks work, but are slow enough to limit claims soon. */
-  public synchronized boolean isBehind(Backlog backlog) {
+  public synchronized boolean isBehind(EventBacklog backlog) {
     ContractLoad contract = contract(backlog.contract());
     Load scope = contract.scopes.get(backlog);
     return scope != null
@@ -201,33 +202,35 @@ final class BackPressure {
    *
    * @param attempts the backlog of each unrecorded attempt whose contract has a callback
    */
-  Room room(List<Backlog> attempts) {
-    synchronized (this) {
-      long now = nanoClock.getAsLong();
-      contracts.values().forEach(contract -> contract.refresh(now));
-    }
+  synchronized Room room(List<EventBacklog> attempts) {
+    long now = nanoClock.getAsLong();
+    contracts.values().forEach(contract -> contract.refresh(now));
     return new Room(attempts);
   }
 
   /** Says how many jobs one claim may take. An answer never changes. Not thread-safe. */
   final class Room {
-    private final Map<Backlog, Integer> attemptsOfScope = new HashMap<>();
+    private final Map<Backlog, Integer> outstanding = new HashMap<>();
     private final Map<String, Integer> attemptsOfContract = new HashMap<>();
-    private final Map<Backlog, Integer> answers = new HashMap<>();
+    private final Map<EventBacklog, Integer> answers = new HashMap<>();
 
-    private Room(List<Backlog> attempts) {
-      for (Backlog backlog : attempts) {
-        attemptsOfScope.merge(backlog, 1, Integer::sum);
+    private Room(List<EventBacklog> attempts) {
+      for (ContractLoad contract : contracts.values()) {
+        contract.scopes.forEach(
+            (backlog, load) -> outstanding.merge(backlog.ofJobs(), load.pending, Integer::sum));
+      }
+      for (EventBacklog backlog : attempts) {
+        outstanding.merge(backlog.ofJobs(), 1, Integer::sum);
         attemptsOfContract.merge(backlog.contract(), 1, Integer::sum);
       }
     }
 
     /** Returns zero until there is room for a batch that is worth its commit. */
-    int jobsFor(Backlog backlog) {
+    int jobsFor(EventBacklog backlog) {
       return answers.computeIfAbsent(backlog, this::compute);
     }
 
-    private int compute(Backlog backlog) {
+    private int compute(EventBacklog backlog) {
       synchronized (BackPressure.this) {
         ContractLoad contract = contract(backlog.contract());
         Load scope = contract.scope(backlog);
@@ -236,7 +239,7 @@ final class BackPressure {
         }
         int limit = limit(backlog.contract());
         int ofContract = contract.pending + attemptsOfContract.getOrDefault(backlog.contract(), 0);
-        int ofScope = scope.pending + attemptsOfScope.getOrDefault(backlog, 0);
+        int ofScope = outstanding.getOrDefault(backlog.ofJobs(), 0);
         int jobs = Math.min(limit - ofContract, limit - limit / 5 - ofScope);
         return jobs < concurrency / 4 ? 0 : jobs;
       }

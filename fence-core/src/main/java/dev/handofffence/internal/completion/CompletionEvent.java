@@ -5,6 +5,7 @@ import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.claim.AttemptOutcome;
+import dev.handofffence.internal.claim.Backlog;
 import dev.handofffence.internal.claim.ClaimedWork;
 import dev.handofffence.internal.claim.ContractRow;
 import dev.handofffence.internal.claim.RecordedOutcomes.ClaimedEvent;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param queuedAt {@link System#nanoTime()} when the event began to wait for a slot
  */
 record CompletionEvent(
-    Backlog backlog,
+    EventBacklog backlog,
     JobEvent call,
     int revision,
     String jobVersion,
@@ -39,8 +40,12 @@ record CompletionEvent(
   /** The maximum number of jobs in one call of a batch callback. */
   static final int MAX_BATCH_SIZE = 64;
 
-  /** The events of one contract in one scope. */
-  record Backlog(String contract, long contractKey, long scopeKey) {}
+  /** The events of a {@link Backlog} that share a contract key, which is how they are claimed. */
+  record EventBacklog(String contract, long contractKey, long scopeKey) {
+    Backlog ofJobs() {
+      return new Backlog(contract, scopeKey);
+    }
+  }
 
   /**
    * The maximum number of events to claim from a backlog.
@@ -48,7 +53,7 @@ record CompletionEvent(
    * @param includesOld false to look only at the last seconds, which skips the dead index entries
    *     of earlier events
    */
-  record Quota(Backlog backlog, int limit, boolean includesOld) {}
+  record Quota(EventBacklog backlog, int limit, boolean includesOld) {}
 
   /** A finished job that has not been decoded yet. */
   interface Snapshot {
@@ -102,7 +107,7 @@ record CompletionEvent(
           }
         };
     return new CompletionEvent(
-        new Backlog(row.name(), row.key(), work.claim().scopeKey()),
+        new EventBacklog(row.name(), row.key(), work.claim().scopeKey()),
         JobEvent.of(row.name(), work.claim().scope(), work.claim().workId(), 1, work.headers()),
         claimed.revision(),
         claimed.serverStart(),

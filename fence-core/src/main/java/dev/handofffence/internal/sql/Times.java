@@ -37,7 +37,7 @@ public final class Times {
     return seconds(DSL.field("({0} - {1})", until, from));
   }
 
-  /** Converts seconds since 1970 to a timestamp. Accepts negative infinity. */
+  /** Converts seconds since 1970 to a timestamp. Accepts infinite values. */
   public static Field<Instant> since1970(Field<Double> seconds) {
     return SessionSettings.function("to_timestamp", SQLDataType.INSTANT, seconds);
   }

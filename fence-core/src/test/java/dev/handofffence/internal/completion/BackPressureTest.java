@@ -2,7 +2,7 @@ package dev.handofffence.internal.completion;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.internal.completion.CompletionEvent.Backlog;
+import dev.handofffence.internal.completion.CompletionEvent.EventBacklog;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -14,8 +14,8 @@ class BackPressureTest {
   private static final long SECOND = 1_000_000_000;
   private static final long SLOW = SECOND / 10;
   private static final int UNLIMITED = Integer.MAX_VALUE;
-  private static final Backlog SCOPE = new Backlog("charge", 1, 1);
-  private static final Backlog OTHER_SCOPE = new Backlog("charge", 1, 2);
+  private static final EventBacklog SCOPE = new EventBacklog("charge", 1, 1);
+  private static final EventBacklog OTHER_SCOPE = new EventBacklog("charge", 1, 2);
 
   private final AtomicLong now = new AtomicLong();
   private final BackPressure pressure = new BackPressure(32, 4, "batch"::equals, now::get);
@@ -33,13 +33,13 @@ class BackPressureTest {
 
     assertThat(room(SCOPE)).isZero();
     assertThat(room(OTHER_SCOPE)).isEqualTo(16);
-    assertThat(room(new Backlog("refund", 2, 1))).isEqualTo(64);
+    assertThat(room(new EventBacklog("refund", 2, 1))).isEqualTo(64);
   }
 
   @Test
   void manyScopes_shareTheLimitOfTheirContract() {
     for (int scope = 10; scope < 90; scope++) {
-      finishJobs(new Backlog("charge", 1, scope), 1);
+      finishJobs(new EventBacklog("charge", 1, scope), 1);
     }
 
     assertThat(room(SCOPE)).isZero();
@@ -54,7 +54,7 @@ class BackPressureTest {
 
   @Test
   void slowBatchCallbacks_canFillTheirBatches() {
-    Backlog batches = new Backlog("batch", 2, 1);
+    EventBacklog batches = new EventBacklog("batch", 2, 1);
     call(batches, 1, SECOND, true);
 
     assertThat(room(batches)).isGreaterThan(32 + 4 * CompletionEvent.MAX_BATCH_SIZE);
@@ -121,17 +121,24 @@ class BackPressureTest {
     assertThat(room(SCOPE)).isZero();
   }
 
-  private int room(Backlog backlog) {
+  @Test
+  void anotherRetryPolicy_givesAScopeNoMoreRoom() {
+    finishJobs(SCOPE, 64);
+
+    assertThat(room(new EventBacklog("charge", 3, SCOPE.scopeKey()))).isZero();
+  }
+
+  private int room(EventBacklog backlog) {
     return pressure.room(List.of()).jobsFor(backlog);
   }
 
-  private void finishJobs(Backlog backlog, int jobs) {
+  private void finishJobs(EventBacklog backlog, int jobs) {
     for (int i = 0; i < jobs; i++) {
       pressure.expectCallback(backlog);
     }
   }
 
-  private void call(Backlog backlog, int times, long nanos, boolean commits) {
+  private void call(EventBacklog backlog, int times, long nanos, boolean commits) {
     for (int i = 0; i < times; i++) {
       pressure.finished(backlog, 1, nanos, commits);
     }

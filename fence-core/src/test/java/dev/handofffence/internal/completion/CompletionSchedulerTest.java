@@ -2,7 +2,7 @@ package dev.handofffence.internal.completion;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.internal.completion.CompletionEvent.Backlog;
+import dev.handofffence.internal.completion.CompletionEvent.EventBacklog;
 import dev.handofffence.internal.completion.CompletionEvent.Quota;
 import dev.handofffence.internal.log.JobEvent;
 import java.time.Duration;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
  */
 class CompletionSchedulerTest {
 
-  private static final Backlog BACKLOG = new Backlog("charge-card", 1, 1);
+  private static final EventBacklog BACKLOG = new EventBacklog("charge-card", 1, 1);
 
   /** An event that is queued at this time is never deferred. */
   private static final long FAR_FUTURE = System.nanoTime() + Duration.ofDays(1).toNanos();
@@ -42,7 +42,7 @@ class CompletionSchedulerTest {
 
   @Test
   void eventThatWaitedLong_letsAnotherBacklogGoFirst() {
-    Backlog otherScope = new Backlog("charge-card", 1, 2);
+    EventBacklog otherScope = new EventBacklog("charge-card", 1, 2);
     addEventClaimedAMinuteAgo();
     scheduler.markDue(otherScope);
 
@@ -111,7 +111,7 @@ class CompletionSchedulerTest {
   void backlogThatIsBehind_borrowsIdleSlotsWithoutBlockingAnother() {
     CompletionScheduler scheduler =
         new CompletionScheduler(4, true, contract -> false, backPressure);
-    Backlog other = new Backlog("send-mail", 2, 1);
+    EventBacklog other = new EventBacklog("send-mail", 2, 1);
     for (int i = 0; i < 10; i++) {
       backPressure.expectCallback(BACKLOG);
       scheduler.add(List.of(event(BACKLOG, UUID.randomUUID(), FAR_FUTURE)));
@@ -140,7 +140,7 @@ class CompletionSchedulerTest {
     assertThat(backPressure.room(List.of()).jobsFor(BACKLOG)).isEqualTo(8);
   }
 
-  private static List<Backlog> startAll(CompletionScheduler scheduler) {
+  private static List<EventBacklog> startAll(CompletionScheduler scheduler) {
     return Stream.generate(scheduler::start)
         .takeWhile(events -> !events.isEmpty())
         .map(events -> events.get(0).backlog())
@@ -152,7 +152,7 @@ class CompletionSchedulerTest {
     scheduler.add(List.of(event(BACKLOG, UUID.randomUUID(), claimedAt)));
   }
 
-  private static CompletionEvent event(Backlog backlog, UUID job, long claimedAt) {
+  private static CompletionEvent event(EventBacklog backlog, UUID job, long claimedAt) {
     JobEvent call = JobEvent.of(backlog.contract(), "shop", job, 1, Map.of());
     return new CompletionEvent(backlog, call, 1, "", null, 64, claimedAt);
   }

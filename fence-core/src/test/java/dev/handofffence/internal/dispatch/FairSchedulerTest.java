@@ -2,6 +2,7 @@ package dev.handofffence.internal.dispatch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.internal.claim.Backlog;
 import dev.handofffence.internal.claim.ClaimedWork;
 import dev.handofffence.internal.claim.ClaimedWorkFixture;
 import dev.handofffence.internal.claim.Partition;
@@ -29,7 +30,9 @@ class FairSchedulerTest {
   private static final long DUE = TimeUnit.DAYS.toMicros(20_000);
 
   private long now = 1;
-  private final FairScheduler scheduler = new FairScheduler(() -> now);
+  private final FairScheduler scheduler =
+      new FairScheduler(
+          each -> new Backlog("contract-" + each.contractKey(), each.scopeKey()), () -> now);
 
   @Test
   void partitionThatFilledItsQuota_movesToTheBack() {

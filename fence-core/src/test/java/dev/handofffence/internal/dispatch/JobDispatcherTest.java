@@ -535,7 +535,7 @@ class JobDispatcherTest {
             new ClaimRoom(worker.slots, worker.connectionSlots, callbacks, contracts),
             new Declarations(worker.loops, worker.handlers),
             poller,
-            new FairScheduler(System::nanoTime));
+            new FairScheduler(contracts::backlogOf, System::nanoTime));
     loop =
         new DispatchLoop(
             worker.loops, dispatcher, worker.tracker, worker.slots, () -> mayClaim, () -> true);

@@ -16,7 +16,6 @@ import dev.handofffence.internal.claim.ClaimedWork;
 import dev.handofffence.internal.claim.FlowWaits;
 import dev.handofffence.internal.claim.Partition;
 import dev.handofffence.internal.claim.PartitionCursor;
-import dev.handofffence.internal.dispatch.FairScheduler;
 import dev.handofffence.internal.dispatch.HandlerDeclarations;
 import dev.handofffence.internal.dispatch.JobDispatcher;
 import dev.handofffence.internal.loop.LoopContext;
@@ -79,8 +78,7 @@ public final class WorkerParts implements AutoCloseable {
   }
 
   public JobDispatcher newDispatcher() {
-    return assembly.newDispatcher(
-        tracker, CompletionSink.NONE, new FairScheduler(System::nanoTime));
+    return assembly.newDispatcher(tracker, CompletionSink.NONE, assembly.newScheduler());
   }
 
   public ReconciliationPoller newReconciliationPoller(CancellationToken cancellation) {
