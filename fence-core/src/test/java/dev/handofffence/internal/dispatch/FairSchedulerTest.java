@@ -178,6 +178,25 @@ class FairSchedulerTest {
     assertThat(nextPosition()).isEqualTo(DUE - 1_000_000);
   }
 
+  @Test
+  void jobsThatCommitLate_getEveryClaimUntilNoneIsLeft() {
+    Partition partition = new Partition(1, 1, NORMAL_RANK);
+    scheduler.add(List.of(partition));
+    nextPosition();
+    scheduler.recordClaims(List.of(work(partition)), 1, 1);
+    now += TimeUnit.SECONDS.toNanos(1);
+    scheduler.add(List.of(partition));
+    long older = DUE - TimeUnit.HOURS.toMicros(1);
+
+    assertThat(nextPosition()).isEqualTo(PartitionCursor.FIRST);
+    scheduler.recordClaims(List.of(ClaimedWorkFixture.of(partition, older)), 1, 1);
+    assertThat(nextPosition()).isLessThanOrEqualTo(older);
+
+    scheduler.recordClaims(List.of(), 1, 1);
+    scheduler.retryRecent();
+    assertThat(nextPosition()).isEqualTo(DUE);
+  }
+
   private long nextPosition() {
     return scheduler.next(contract -> true).get(0).position();
   }
