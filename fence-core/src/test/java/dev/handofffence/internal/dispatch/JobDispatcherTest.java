@@ -12,6 +12,7 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Application;
+import dev.handofffence.fixture.OldJobs;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkRows;
 import dev.handofffence.internal.attempt.CompletionSink;
@@ -24,6 +25,8 @@ import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.worker.WorkerParts;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FlowTarget;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkView;
 import java.lang.reflect.Field;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -41,6 +44,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -435,6 +439,58 @@ class JobDispatcherTest {
     claim();
 
     assertThat(count("lease_generation = 1")).isEqualTo(isPrefetched ? 3 : 2);
+  }
+
+  @Test
+  @Tag("slow")
+  void recoveryOfLongHistories_takesTurnsWithClaims() throws SQLException {
+    OldJobs.write(store, OldJobs.contract(), 2, 6_000);
+    for (WorkView job : store.operator().list(WorkFilter.all(), 2)) {
+      store.lease(job.workId(), UUID.randomUUID());
+      store.expireLease(job.workId());
+    }
+    jobs().write();
+
+    claim();
+    assertThat(tasks).hasSize(1);
+    assertThat(count("lease_expires_at < now()")).isOne();
+
+    claim();
+    assertThat(count("lease_expires_at < now()")).isZero();
+  }
+
+  @Test
+  @Tag("slow")
+  void outcomesOfLongHistories_letANewJobGoFirst() throws SQLException {
+    contract = OldJobs.contract();
+    reassemble(32, /* isBackground= */ true);
+    OldJobs.write(store, contract, 2, 6_000);
+    claimAndRun();
+    UUID young = jobs().in(OTHER_SCOPE).write();
+    claimAndRun();
+
+    worker.tracker.open();
+    worker.awaitOutcomes();
+
+    String commits = "SELECT %s FROM durable.permit WHERE state = 'applied'";
+    assertThat(store.database.queryValue(commits.formatted("count(DISTINCT xmin::text)")))
+        .isEqualTo("3");
+    assertThat(
+            store.database.queryValue(
+                commits.formatted("work_id") + " ORDER BY settled_at LIMIT 1"))
+        .isEqualTo(young.toString());
+  }
+
+  /** Runs jobs until the worker stops claiming. Their outcomes stay unrecorded. */
+  private ClaimStatus claimAndRun() throws SQLException {
+    ClaimStatus status;
+    do {
+      status = claim();
+      while (!tasks.isEmpty()) {
+        tasks.remove().run();
+      }
+    } while (status == ClaimStatus.MORE_DUE);
+    return status;
   }
 
   private ClaimStatus claim() throws SQLException {
