@@ -17,6 +17,7 @@ import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkRows;
 import dev.handofffence.internal.attempt.CompletionSink;
 import dev.handofffence.internal.attempt.ExecutorSlots;
+import dev.handofffence.internal.claim.Backlog;
 import dev.handofffence.internal.claim.ClaimBatch;
 import dev.handofffence.internal.claim.ContractTable;
 import dev.handofffence.internal.claim.Partition;
@@ -481,6 +482,38 @@ class JobDispatcherTest {
         .isEqualTo(young.toString());
   }
 
+  @Test
+  @Tag("slow")
+  void unrecordedOutcomes_stopClaimsUntilTheyAreRecorded() throws SQLException {
+    reassemble(100, /* isBackground= */ false);
+    jobs().write(1_600);
+
+    assertThat(claimAndRun()).isEqualTo(ClaimStatus.NO_CAPACITY);
+    assertThat(count("state = 'leased'")).isEqualTo(1_500);
+
+    worker.tracker.open();
+    worker.awaitOutcomes();
+    claim();
+    assertThat(tasks).hasSize(100);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 50", "100, 500"})
+  @Tag("slow")
+  void unrecordedOutcomesOfOldJobs_haveLimitsOfTheirOwn(int scopes, int limit) throws SQLException {
+    reassemble(10, /* isBackground= */ false);
+    jobs().inScopes("'shop-' || n % " + scopes).write(1_600);
+    store.database.executeWithoutTriggers("UPDATE durable.dispatch SET lease_generation = 500");
+
+    assertThat(claimAndRun()).isEqualTo(ClaimStatus.NO_ROOM);
+
+    assertThat(count("state = 'leased'")).isEqualTo(limit);
+    ToIntFunction<Backlog> room = worker.slots.room();
+    assertThat(room.applyAsInt(new Backlog("other", ScopeKey.of("shop-0")))).isPositive();
+    assertThat(room.applyAsInt(new Backlog(contract.name(), ScopeKey.of(OTHER_SCOPE))) > 0)
+        .isEqualTo(scopes == 1);
+  }
+
   /** Runs jobs until the worker stops claiming. Their outcomes stay unrecorded. */
   private ClaimStatus claimAndRun() throws SQLException {
     ClaimStatus status;
@@ -588,7 +621,7 @@ class JobDispatcherTest {
             worker.tracker,
             worker.slots,
             worker.waits,
-            new ClaimRoom(worker.slots, worker.connectionSlots, callbacks, contracts),
+            new ClaimRoom(worker.slots, callbacks, contracts),
             new Declarations(worker.loops, worker.handlers),
             poller,
             new FairScheduler(contracts::backlogOf, System::nanoTime));

@@ -1,0 +1,60 @@
+package dev.handofffence.internal.attempt;
+
+import dev.handofffence.internal.claim.Backlog;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.ToIntFunction;
+
+/**
+ * Limits claims while outcomes wait to be recorded, because a crash would lose them (protocol
+ * section 4). Thread-safe.
+ *
+ * <p>Jobs with long histories are slow to record. They have limits of their own, so that they stop
+ * no other contract.
+ */
+final class UnrecordedOutcomes {
+
+  private static final int MAX_ORDINARY = 1_500;
+  private static final int MAX_OLD_PER_BACKLOG = 50;
+  private static final int MAX_OLD_PER_CONTRACT = 500;
+
+  private final Set<Attempt> ordinary = ConcurrentHashMap.newKeySet();
+  private final Set<Attempt> old = ConcurrentHashMap.newKeySet();
+
+  void add(Attempt attempt) {
+    setOf(attempt).add(attempt);
+  }
+
+  void remove(Attempt attempt) {
+    setOf(attempt).remove(attempt);
+  }
+
+  private Set<Attempt> setOf(Attempt attempt) {
+    return attempt.mayHaveLongHistory() ? old : ordinary;
+  }
+
+  /** Whether the worker must claim nothing. */
+  boolean isFull() {
+    return ordinary.size() >= MAX_ORDINARY;
+  }
+
+  /** Returns how many jobs of a backlog the next claim may take. */
+  ToIntFunction<Backlog> room() {
+    Map<Backlog, Integer> ofBacklog = new HashMap<>();
+    Map<String, Integer> ofContract = new HashMap<>();
+    for (Attempt attempt : old) {
+      ofBacklog.merge(attempt.backlog(), 1, Integer::sum);
+      ofContract.merge(attempt.backlog().contract(), 1, Integer::sum);
+    }
+    return backlog -> {
+      int waiting = ofBacklog.getOrDefault(backlog, 0);
+      if (waiting >= MAX_OLD_PER_BACKLOG
+          || ofContract.getOrDefault(backlog.contract(), 0) >= MAX_OLD_PER_CONTRACT) {
+        return 0;
+      }
+      return waiting == 0 ? Integer.MAX_VALUE : MAX_OLD_PER_BACKLOG; // a claim reads histories too
+    };
+  }
+}
