@@ -6,4 +6,12 @@ package dev.handofffence.internal.claim;
  *
  * @param contract the contract's name
  */
-public record Backlog(String contract, long scopeKey) {}
+public record Backlog(String contract, long scopeKey) {
+
+  /** The scope key that stands for every scope. */
+  public static final long ALL_SCOPES = 0;
+
+  public Backlog inAllScopes() {
+    return new Backlog(contract, ALL_SCOPES);
+  }
+}
