@@ -7,7 +7,9 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkReconciler;
+import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.Body;
 import dev.handofffence.fixture.Declarations;
 import dev.handofffence.fixture.Store;
@@ -18,10 +20,18 @@ import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.worker.RunResult;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -96,6 +106,64 @@ class LookupIsolationTest {
     RunResult result = workerThatHangs(0).runOnce(1_000, WorkerFixture.TIMEOUT);
 
     assertThat(result.reconciled()).isEqualTo(40);
+  }
+
+  @Test
+  void hungLookups_takeNoThreadOfTheAttempts() {
+    WorkRows.of(store.database, bank).write(2);
+    suspend(bank);
+    ExecutorService threads = Executors.newFixedThreadPool(2);
+
+    try (Worker worker = workerThatHangs(2).concurrency(2).threadPool(threads).start()) {
+      WorkerFixture.until(() -> hung.get() == 2);
+
+      WorkerFixture.untilSucceeded(store, store.enqueue(card));
+      WorkerFixture.untilHealthy(worker);
+    } finally {
+      threads.shutdown();
+    }
+  }
+
+  @Test
+  void reconciler_hasItsScopeBindingClassLoaderAndTraceHeader() throws Exception {
+    store.enqueue(Store.SCOPE, bank, request -> request.header("traceparent", "00-trace"));
+    suspend(bank);
+    Map<Thread, String> bound = new ConcurrentHashMap<>();
+    WorkQueue queue =
+        WorkQueue.builder(DSL.using(store.runtime(), SQLDialect.POSTGRES))
+            .scopeBinder(
+                scope -> {
+                  bound.put(Thread.currentThread(), scope);
+                  return () -> bound.remove(Thread.currentThread());
+                })
+            .build();
+    var seen = new CompletableFuture<List<Object>>();
+    WorkReconciler<String, String> reconciler =
+        (work, token) -> {
+          Thread thread = Thread.currentThread();
+          seen.complete(
+              List.of(
+                  bound.getOrDefault(thread, "none"),
+                  thread.getContextClassLoader(),
+                  work.headers()));
+          return Evidence.applied("paid");
+        };
+    ClassLoader application = new ClassLoader(getClass().getClassLoader()) {};
+    var started =
+        Background.start(
+            () -> {
+              Thread.currentThread().setContextClassLoader(application);
+              return Worker.builder(queue)
+                  .dispatcher(store.dispatcher())
+                  .register(Body.executor(bank, UNANSWERED, reconciler))
+                  .start();
+            });
+
+    try (Worker worker = started.result()) {
+      assertThat(seen.get())
+          .containsExactly(Store.SCOPE, application, Map.of("traceparent", "00-trace"));
+      WorkerFixture.untilHealthy(worker);
+    }
   }
 
   /** The first lookups at the bank return only when the worker stops. */
