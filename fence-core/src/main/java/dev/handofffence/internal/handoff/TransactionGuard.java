@@ -1,9 +1,11 @@
 package dev.handofffence.internal.handoff;
 
 import dev.handofffence.CancellationToken;
+import dev.handofffence.internal.sql.SqlFailure;
 import dev.handofffence.internal.thread.Threads;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
+import org.jooq.exception.DataAccessException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +29,17 @@ final class TransactionGuard implements AutoCloseable {
   BorrowedConnection watch(BorrowedConnection transaction) {
     connection = transaction;
     return transaction;
+  }
+
+  /** Returns what to throw for a failed transaction, which may have found the pool exhausted. */
+  RuntimeException translate(RuntimeException failure) {
+    if (connection != null && connection.isConnected()) {
+      return failure;
+    }
+    return SqlFailure.ofBorrowing(failure)
+        .<RuntimeException>map(
+            timeout -> new DataAccessException("The handoff got no connection", timeout))
+        .orElse(failure);
   }
 
   private void abortUnlessEnded() {
