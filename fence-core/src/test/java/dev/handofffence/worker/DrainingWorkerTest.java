@@ -37,4 +37,13 @@ class DrainingWorkerTest {
       executors.mayFinish.countDown();
     }
   }
+
+  @Test
+  void drain_acceptsAnyDuration() {
+    try (Worker worker = store.worker(contract, WorkerFixture.succeeding()).start()) {
+      worker.drain(Duration.ofSeconds(Long.MIN_VALUE));
+
+      assertThat(worker.drain(Duration.ofSeconds(Long.MAX_VALUE))).isTrue();
+    }
+  }
 }
