@@ -74,6 +74,11 @@ public enum Exit {
     };
   }
 
+  /** Whether the job may run again after this exit, without a command or a lookup. */
+  public boolean allowsRetry() {
+    return retry != Retry.NEVER;
+  }
+
   /** Whether the attempt may have created an operation that the provider has not rejected. */
   public boolean mayHaveEffect() {
     return report != Fact.Kind.NOT_SENT && report != Fact.Kind.REJECTED;

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how a worker keeps track of its claims, from the claim to the recorded outcome. */
@@ -235,6 +236,30 @@ class AttemptTrackerTest {
       for (Attempt each : List.of(dropped, queued, late)) {
         assertThat(log.text()).containsOnlyOnce(each.work().providerKey().toString());
       }
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "MANUAL_RESOLUTION, RETRY, true",
+    "MANUAL_RESOLUTION, SNOOZED, true",
+    "MANUAL_RESOLUTION, UNKNOWN, false",
+    "IDEMPOTENT, UNKNOWN, true",
+    "IDEMPOTENT, SUCCEEDED, false",
+    "IDEMPOTENT, REJECTED, false"
+  })
+  void jobWhoseEarlierAttemptHasEnded_startsIfThatOutcomeAllowsIt(
+      ProviderSafety safety, Exit exit, boolean starts) throws SQLException {
+    var definition = Application.definition(WorkerParts.contract(safety), this::execute);
+    try (WorkerParts other = new WorkerParts(store, definition, store.builder())) {
+      Attempt earlier = other.claim();
+      other.tracker.track(earlier);
+      Attempt next = other.tracker.newAttempt(earlier.work(), System.nanoTime());
+      assertThat(other.slots.add(next)).as("before the end").isFalse();
+
+      earlier.release(exit, "code");
+
+      assertThat(other.slots.add(next)).isEqualTo(starts);
     }
   }
 
