@@ -15,12 +15,14 @@ import dev.handofffence.fixture.Application;
 import dev.handofffence.fixture.OldJobs;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkRows;
+import dev.handofffence.internal.attempt.Attempt;
 import dev.handofffence.internal.attempt.CompletionSink;
 import dev.handofffence.internal.attempt.ExecutorSlots;
 import dev.handofffence.internal.claim.Backlog;
 import dev.handofffence.internal.claim.ClaimBatch;
 import dev.handofffence.internal.claim.ContractTable;
 import dev.handofffence.internal.claim.Partition;
+import dev.handofffence.internal.claim.ProviderResponse;
 import dev.handofffence.internal.dispatch.JobDispatcher.ClaimStatus;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.worker.WorkerParts;
@@ -38,6 +40,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -50,6 +53,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests each decision of the claim loop. The test calls the loop one step at a time, and no claimed
@@ -512,6 +516,27 @@ class JobDispatcherTest {
     assertThat(room.applyAsInt(new Backlog("other", ScopeKey.of("shop-0")))).isPositive();
     assertThat(room.applyAsInt(new Backlog(contract.name(), ScopeKey.of(OTHER_SCOPE))) > 0)
         .isEqualTo(scopes == 1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3, 4})
+  void sendThatFailsWhileTheClaimIsPlanned_doesNotFailTheClaim(int step) throws SQLException {
+    Attempt sending = worker.claim();
+    var failure =
+        new ProviderResponse(sending.claim(), ProviderResponse.Kind.FAILED_UNREPEATABLE, null);
+    jobs().write();
+    AtomicInteger steps = new AtomicInteger();
+    roomForCallbacks =
+        partition -> {
+          if (steps.incrementAndGet() == step) {
+            worker.waits.observe(partition.contractKey(), failure, System.nanoTime());
+          }
+          return Integer.MAX_VALUE;
+        };
+
+    iterateUntilIdle();
+
+    assertThat(tasks).hasSize(1);
   }
 
   /** Runs jobs until the worker stops claiming. Their outcomes stay unrecorded. */
