@@ -1,6 +1,7 @@
 package dev.handofffence.internal.log;
 
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -28,8 +29,10 @@ public final class OutageLog {
 
   /**
    * Records a failure. The reason must be a constant, a code or a SQLSTATE, never a server message.
+   *
+   * @param trace a redacted exception, or null if the reason says enough
    */
-  public synchronized void failed(String reason) {
+  public synchronized void failed(String reason, @Nullable Throwable trace) {
     long now = System.nanoTime();
     failures++;
     if (failures == 1) {
@@ -38,7 +41,7 @@ public final class OutageLog {
     long interval =
         reason.equals(lastReason) ? SAME_REASON_INTERVAL_NANOS : NEW_REASON_INTERVAL_NANOS;
     if (failures == 1 || now - warnedAt >= interval) {
-      log.warn("{} failed: {} (failure {})", operation, reason, failures);
+      log.warn("{} failed: {} (failure {})", operation, reason, failures, trace);
       lastReason = reason;
       warnedAt = now;
     }

@@ -2,6 +2,8 @@ package dev.handofffence.internal.loop;
 
 import dev.handofffence.Problem;
 import dev.handofffence.internal.jdbc.FailureKind;
+import dev.handofffence.internal.jdbc.UnusableStoreException;
+import dev.handofffence.internal.log.ApplicationError;
 import dev.handofffence.internal.log.OutageLog;
 import dev.handofffence.internal.thread.Backoff;
 import dev.handofffence.internal.thread.Threads;
@@ -212,11 +214,20 @@ public final class Loop {
       hasSucceeded = false;
       HealthIssue newIssue = mayBeRetired ? RETIRED_SESSION : HealthIssue.of(failure);
       issue = newIssue;
-      outageLog.failed(newIssue.text());
+      outageLog.failed(newIssue.text(), traceOfBug(failure));
       return failureBackoff.next();
     } catch (Throwable reportingFailure) {
       issue = UNKNOWN_FAILURE;
       return RECHECK_NANOS;
     }
+  }
+
+  /**
+   * Returns null for a known failure of the store. Omits messages, which may quote a job's data.
+   */
+  private static @Nullable Throwable traceOfBug(Throwable failure) {
+    boolean isKnown =
+        failure instanceof UnusableStoreException || FailureKind.of(failure) != FailureKind.OTHER;
+    return isKnown ? null : ApplicationError.of(failure, error -> null).throwable();
   }
 }

@@ -21,7 +21,7 @@ class OutageLogTest {
   void outage_isLoggedAtStartAndOnRecovery() {
     outage.succeeded();
     for (int i = 0; i < 1_000; i++) {
-      outage.failed("08006");
+      outage.failed("08006", null);
     }
     outage.succeeded();
     outage.succeeded();
@@ -32,7 +32,7 @@ class OutageLogTest {
   @Test
   void changingReasons_doNotFloodTheLog() {
     for (int i = 0; i < 1_000; i++) {
-      outage.failed(i % 2 == 0 ? "08006" : "57P03");
+      outage.failed(i % 2 == 0 ? "08006" : "57P03", null);
     }
 
     assertThat(loggedLevels).containsExactly("warn");
@@ -40,9 +40,9 @@ class OutageLogTest {
 
   @Test
   void nextOutage_isLoggedImmediately() {
-    outage.failed("08006");
+    outage.failed("08006", null);
     outage.succeeded();
-    outage.failed("08006");
+    outage.failed("08006", null);
 
     assertThat(loggedLevels).containsExactly("warn", "info", "warn");
   }
