@@ -10,6 +10,7 @@ import dev.handofffence.Evidence;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.LookupView;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
@@ -130,14 +131,18 @@ final class Month implements AutoCloseable {
   void run() throws Exception {
     while (!timeline.isOver()) {
       timeline.advance(nextDue());
-      // A lookup can finish a payment, whose callback enqueues a refund, which has a callback too.
-      for (int pass = 0;
-          pass < 3 && nextDue().filter(due -> due.compareTo(timeline.now()) <= 0).isPresent();
-          pass++) {
-        assertThat(worker.runOnce(10_000, ofMinutes(10)).stoppedBy()).isEmpty();
-        backOffice.catchUp();
-      }
+      runDue();
       monitoring.scrape(timeline.now(), operator, shop.bean(PrometheusMeterRegistry.class));
+    }
+  }
+
+  private void runDue() throws Exception {
+    // A lookup can finish a payment, whose callback enqueues a refund, which has a callback too.
+    for (int pass = 0;
+        pass < 3 && nextDue().filter(due -> due.compareTo(timeline.now()) <= 0).isPresent();
+        pass++) {
+      assertThat(worker.runOnce(10_000, ofMinutes(10)).stoppedBy()).isEmpty();
+      backOffice.catchUp();
     }
   }
 
@@ -196,7 +201,7 @@ final class Month implements AutoCloseable {
     }
   }
 
-  private void doDailyChores() throws IOException {
+  private void doDailyChores() throws Exception {
     long yesterday = timeline.now().toDays() - 1;
     Instant from = timeline.instantOf(ofDays(yesterday));
     Path report = Files.writeString(directory.resolve("report.csv"), backOffice.report(yesterday));
@@ -206,7 +211,11 @@ final class Month implements AutoCloseable {
             List.of(shop.definition("chargeCard"), shop.definition("refundPayment")))
         .applyReport(report, from, from.plus(ofDays(1)), AUDIT);
     WorkStore.of(shop.pool()).purge(documentedRetention(), ofMinutes(10));
-    operator.list(WorkFilter.all().needingAttention(), 1_000).forEach(this::decide);
+    List<WorkView> waiting = operator.list(WorkFilter.all().needingAttention(), 1_000);
+    waiting.forEach(this::countDecision);
+    for (String contract : waiting.stream().map(WorkView::contract).distinct().toList()) {
+      followRunbook(contract);
+    }
   }
 
   private static RetentionPolicy documentedRetention() throws IOException {
@@ -219,10 +228,21 @@ final class Month implements AutoCloseable {
         ofDays(Long.parseLong(days.group(1))), ofDays(Long.parseLong(days.group(2))));
   }
 
-  /**
-   * Follows the runbook for a request that the provider does not have, and leaves any other job.
-   */
-  private void decide(WorkView job) {
+  /** Follows "Provider outages". The providers queue nothing, and their searches have caught up. */
+  private void followRunbook(String contract) throws Exception {
+    WorkFilter waiting = WorkFilter.all().contract(contract).needingAttention();
+    WorkFilter notFound = waiting.code("not_found");
+    assertThat(operator.retryCalls(waiting, AUDIT).refused()).isEmpty();
+    assertThat(operator.resolve(notFound, Evidence.ruledOut(), AUDIT).changed())
+        .as("jobs that are resolved before their lookup")
+        .isZero();
+    runDue();
+    assertThat(operator.list(notFound, 1_000))
+        .allMatch(job -> job.lastLookup().orElseThrow().result() == LookupView.Result.NOT_FOUND);
+    assertThat(operator.resolve(notFound, Evidence.ruledOut(), AUDIT).refused()).isEmpty();
+  }
+
+  private void countDecision(WorkView job) {
     boolean providerHasIt =
         bank.transfers.stream().anyMatch(each -> each.providerKey().equals(job.providerKey()))
             || Stream.concat(
@@ -235,11 +255,6 @@ final class Month implements AutoCloseable {
             job.code().orElse(""),
             providerHasIt,
             timeline.timeOf(job.enqueuedAt()).truncatedTo(ChronoUnit.MINUTES)));
-    if (!providerHasIt) {
-      assertThat(
-              operator.resolve(WorkFilter.byId(job.workId()), Evidence.ruledOut(), AUDIT).refused())
-          .isEmpty();
-    }
   }
 
   // Incidents

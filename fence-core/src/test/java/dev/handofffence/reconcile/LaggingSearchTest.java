@@ -14,7 +14,6 @@ import dev.handofffence.fixture.DatabaseClock;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandWarning;
-import dev.handofffence.operator.LookupView;
 import dev.handofffence.operator.Preview;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkView;
@@ -79,10 +78,12 @@ class LaggingSearchTest {
                         "as long as its search can lag",
                         "ask the provider about each request",
                         "a successful lookup that began after that wait",
-                        "are when lookups ended"));
+                        "fence calls retry"));
     transfers.add(now());
 
-    resolveAfterALookupThatEnded(now().plus(SEARCH_LAG).plus(LOOKUP_TIME));
+    runAfter(STEP);
+    lookUpNow();
+    resolve();
 
     assertPaid(1);
   }
@@ -90,7 +91,9 @@ class LaggingSearchTest {
   @Test
   @Tag("slow")
   void lostRequest_isSentAgain() {
-    resolveAfterALookupThatEnded(now().plus(SEARCH_LAG).plus(LOOKUP_TIME));
+    runAfter(STEP);
+    lookUpNow();
+    resolve();
 
     assertPaid(1);
   }
@@ -100,33 +103,33 @@ class LaggingSearchTest {
   void operatorWhoIgnoresTheLag_paysTwice() {
     transfers.add(now());
 
-    resolveAfterALookupThatEnded(now().plus(LOOKUP_TIME));
+    lookUpNow();
+    resolve();
 
     assertPaid(2);
   }
 
   @Test
   @Tag("slow")
-  void operatorWhoTakesTheEndOfALookupForItsStart_paysTwice() {
+  void operatorWhoRequestsNoLookup_paysTwice() {
     transfers.add(now());
 
-    resolveAfterALookupThatEnded(now().plus(SEARCH_LAG));
+    runAfter(STEP);
+    resolve();
 
     assertPaid(2);
   }
 
-  private void resolveAfterALookupThatEnded(Instant earliest) {
-    for (int step = 0; !waiting().stream().allMatch(job -> wasLookedUp(job, earliest)); step++) {
-      assertThat(step).isLessThan(5);
-      runAfter(STEP);
-    }
-    store.operator().resolve(WAITING, Evidence.ruledOut(), AUDIT);
-    runAfter(STEP);
+  private void lookUpNow() {
+    assertThat(store.operator().retryCalls(WAITING, AUDIT).changed()).isOne();
   }
 
-  private static boolean wasLookedUp(WorkView job, Instant earliest) {
-    LookupView lookup = job.lastLookup().orElseThrow();
-    return lookup.result() == LookupView.Result.NOT_FOUND && !lookup.endedAt().isBefore(earliest);
+  /** Resolves the job without waiting for a worker, and again after one has run. */
+  private void resolve() {
+    for (int i = 0; i < 2; i++) {
+      store.operator().resolve(WAITING, Evidence.ruledOut(), AUDIT);
+      runAfter(Duration.ZERO);
+    }
   }
 
   private void assertPaid(int times) {

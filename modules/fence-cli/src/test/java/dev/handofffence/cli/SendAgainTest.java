@@ -37,11 +37,7 @@ class SendAgainTest {
   @Test
   void rulingOutRequests_saysHowManyAreSentAgain_andWhatToWaitFor() {
     Worker.Builder worker = run(WorkExit.ambiguous("http_503"), "a", "b", "c");
-    db.transaction(
-        tx -> {
-          tx.dsl().fetch("SELECT durable.set_scope('default')");
-          tx.dsl().execute("UPDATE durable.dispatch SET reconcile_at = now()");
-        });
+    makeLookupsDue();
     worker.runOnce(3, Duration.ofMinutes(5));
     String[] providerKeys =
         List.of("a", "b", "c").stream()
@@ -65,6 +61,23 @@ class SendAgainTest {
     assertThat(job("a").effect()).isEqualTo(Effect.UNKNOWN);
     assertThat(list("--needs-attention")).contains(providerKeys).contains("NOT_FOUND");
     assertThat(list("--needs-attention --json")).contains(providerKeys).contains("lastLookup");
+  }
+
+  @Tag("slow")
+  @Test
+  void requestedLookup_isAwaitedByTheNextCommand() {
+    Worker.Builder worker = run(WorkExit.ambiguous("http_503"), "a", "b");
+    assertThat(shell.fence("calls", "retry", "a", "--reason", "test").out()).contains("DUR138");
+    makeLookupsDue();
+    worker.runOnce(3, Duration.ofMinutes(5));
+
+    assertThat(shell.fence("calls retry --needs-attention --yes --reason test".split(" ")).out())
+        .startsWith("2 changed");
+
+    assertThat(decline("--needs-attention").out())
+        .contains("2 refused: DUR138", "Wait for its lookup", "needs a worker and no pause");
+    worker.runOnce(3, Duration.ofMinutes(5));
+    assertThat(decline("--needs-attention").err()).contains("2 jobs will be sent again");
   }
 
   @Tag("slow")
@@ -98,6 +111,14 @@ class SendAgainTest {
 
   private Work<String, String> job(String key) {
     return queue.find(PAYOUT, key).orElseThrow();
+  }
+
+  private void makeLookupsDue() {
+    db.transaction(
+        tx -> {
+          tx.dsl().fetch("SELECT durable.set_scope('default')");
+          tx.dsl().execute("UPDATE durable.dispatch SET reconcile_at = now()");
+        });
   }
 
   private Worker.Builder run(WorkExit<String> exit, String... keys) {

@@ -78,9 +78,10 @@ final class SearchPage {
         "/work",
         "Jobs",
         Html.of(
-            "{}{}{}{}{}{}",
+            "{}{}{}{}{}{}{}",
             form(),
             states(),
+            new LookupForm(context).render(filter, matches),
             filter.changedSince().map(time -> reversalsNote()),
             filter
                 .keyPrefix()

@@ -59,6 +59,8 @@ class StripeIncidentTest extends StripeFixture {
 
     waitHours(22);
     stripe.forgetKeys();
+    operator.retryCalls(NOT_FOUND, AuditInfo.reason("a day has passed"));
+    worker.runDue();
     operator.resolve(NOT_FOUND, Evidence.ruledOut(), AuditInfo.reason("Stripe has no payment"));
     worker.runDue();
 

@@ -1,0 +1,96 @@
+package dev.handofffence.console;
+
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkView;
+import java.util.List;
+import java.util.Map;
+
+/** The action "Look up now", for one job or all matches of a search. */
+record LookupForm(PageContext context) implements Submission {
+
+  static final String PATH = "/lookups";
+
+  private static final String LABEL = "Look up now";
+
+  /** Renders the button if the job's next lookup can be brought forward. */
+  Html render(WorkView work) {
+    boolean isAvailable =
+        context.canOperate()
+            && work.nextLookupAt().isPresent()
+            && dryRun(WorkFilter.byId(work.workId()).scope(work.scope())).changed() > 0;
+    return isAvailable
+        ? form(new SearchCriteria(Map.of(SearchCriteria.KEY, work.workId().toString())), "this job")
+        : Html.EMPTY;
+  }
+
+  /** Renders the button if a search selects waiting jobs, and shows one with a planned lookup. */
+  Html render(WorkFilter search, List<WorkView> shown) {
+    boolean isAvailable =
+        (search.needsAttention() || search.state().isPresent())
+            && shown.stream().anyMatch(work -> work.nextLookupAt().isPresent());
+    return isAvailable ? form(criteria(), "all matches") : Html.EMPTY;
+  }
+
+  private Html form(SearchCriteria criteria, String jobs) {
+    return context.form(
+        PATH,
+        subject(criteria),
+        criteria.hidden(),
+        Html.of("<span>{} Asks the provider about {}.</span>", Html.button("lookup", LABEL), jobs));
+  }
+
+  private static String subject(SearchCriteria criteria) {
+    return "lookups " + criteria.query();
+  }
+
+  @Override
+  public String subject() {
+    return subject(criteria());
+  }
+
+  @Override
+  public ConsoleResponse preview(ConfirmationPage page) {
+    CommandResult dryRun = dryRun(criteria().filter(context));
+    if (dryRun.changed() == 0) {
+      return page.unavailable(
+          jobsPath(), "No matching job can be looked up now.", BulkActionPage.refused(dryRun));
+    }
+    return page.offer(
+        jobsPath(),
+        Plan.harmless(
+            LABEL,
+            Html.of(
+                "{}<p>The reconciler asks the provider now instead of at the planned time. Its answer counts like that of any other lookup.</p>",
+                new JobsPreview(context, dryRun).render())));
+  }
+
+  @Override
+  public ConsoleResponse execute() {
+    CommandResult result =
+        context.operator().retryCalls(criteria().filter(context), context.audit());
+    return context.page(
+        "/work",
+        LABEL,
+        Html.of(
+            "{}{}<p>Lookups need a running worker, and wait for pauses and limits. {}</p>",
+            Layout.messageBox(
+                result.refused().isEmpty() ? "good" : "bad",
+                Labels.count(result.changed(), "lookup is due now", "lookups are due now")),
+            BulkActionPage.refused(result),
+            context.link(jobsPath(), "See the results")));
+  }
+
+  private CommandResult dryRun(WorkFilter filter) {
+    return context.operator().dryRun().retryCalls(filter, context.previewAudit());
+  }
+
+  private SearchCriteria criteria() {
+    return SearchCriteria.of(context.request());
+  }
+
+  /** A search for one job redirects to its page. */
+  private String jobsPath() {
+    return "/work?" + criteria().query();
+  }
+}
