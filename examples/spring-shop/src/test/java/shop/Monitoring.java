@@ -68,6 +68,14 @@ final class Monitoring {
     }
   }
 
+  /** Returns the names, with their labels, of the series that the rules are evaluated on. */
+  List<String> series() {
+    return changes.values().stream()
+        .flatMap(values -> values.keySet().stream())
+        .distinct()
+        .toList();
+  }
+
   List<Alert> alerts(Path directory) throws IOException {
     List<Minute> minutes = minutes();
     Map<List<String>, BitSet> firing = new HashMap<>();
@@ -116,9 +124,7 @@ final class Monitoring {
 
   private String evaluate(List<Minute> minutes, Path directory) throws IOException {
     String series =
-        changes.values().stream()
-            .flatMap(values -> values.keySet().stream())
-            .distinct()
+        series().stream()
             .map(
                 name ->
                     minutes.stream()

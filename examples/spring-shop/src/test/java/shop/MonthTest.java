@@ -60,6 +60,7 @@ class MonthTest {
       assertThat(month.orders.list()).allSatisfy(order -> checkOrder(month, order, subjects));
       checkPayouts(month);
       checkDecisions(month);
+      checkLateRejections(month, alerts);
       checkPages(month, alerts.stream().filter(Alert::isPage).toList());
     }
   }
@@ -127,6 +128,15 @@ class MonthTest {
               assertThat(decision.reason()).isEqualTo("not_found");
               assertThat(decision.providerHasIt()).isFalse();
             });
+  }
+
+  /** Failed and returned debits are visible, but are no incident. */
+  private static void checkLateRejections(Month month, List<Alert> alerts) {
+    assertThat(month.monitoring.series())
+        .contains(
+            "fence_late_rejections{contract=\"charge-card\"}",
+            "fence_late_rejections_consecutive{contract=\"charge-card\"}");
+    assertThat(alerts).map(Alert::name).doesNotContain("FenceJobsRejectedLater");
   }
 
   private static void checkPages(Month month, List<Alert> pages) {

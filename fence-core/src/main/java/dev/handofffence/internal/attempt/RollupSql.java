@@ -28,8 +28,8 @@ import org.jooq.impl.SQLDataType;
 final class RollupSql {
 
   /**
-   * The values by which attempts are grouped for counting. {@code kind} is "succeeded", "declined"
-   * or "error". See {@code durable.attempt_rollup}.
+   * The values by which attempts are grouped for counting. {@code kind} is "succeeded", "accepted",
+   * "declined" or "error". See {@code durable.attempt_rollup}.
    */
   record Cause(String contract, String kind, String code, String exceptionClass) {}
 

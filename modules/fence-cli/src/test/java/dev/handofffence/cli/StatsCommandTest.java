@@ -2,6 +2,7 @@ package dev.handofffence.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.Evidence;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContext;
 import dev.handofffence.WorkContract;
@@ -46,6 +47,30 @@ class StatsCommandTest {
   @AfterEach
   void close() {
     shell.close();
+  }
+
+  @Test
+  void requestsThatAreRejectedLater_areNotCalledSucceeded() {
+    shell.init();
+    WorkQueue queue = WorkQueue.of(DSL.using(shell.dataSource(), SQLDialect.POSTGRES));
+    WorkContract<String, String> payout =
+        WorkContract.of("payout", String.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
+    List<String> keys = List.of("payout-1", "payout-2", "payout-3");
+    keys.forEach(key -> queue.enqueueAndCommit(payout.request(key, "")));
+    Worker.builder(queue)
+        .register(
+            WorkDefinition.of(payout)
+                .alwaysAuthorized()
+                .send(work -> WorkExit.pending(work.key(), Duration.ofDays(2))))
+        .runOnce(3, Duration.ofMinutes(5));
+    keys.forEach(key -> queue.reportOutcome(payout, key, Evidence.rejected("no_funds")));
+
+    assertThat(shell.fence("stats").out())
+        .containsSubsequence(
+            "0 succeeded, 3 accepted", "Rejected or reversed later: 3 jobs", "Backlog")
+        .containsPattern("payout +3 +2 +no_funds");
+    assertThat(shell.fence("stats", "--json").out().replaceAll("\\s", ""))
+        .contains("\"jobs\":3,\"consecutive\":2", "\"accepted\":3");
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.Page;
+import dev.handofffence.Evidence;
 import dev.handofffence.WorkExit;
 import java.time.Duration;
 import java.util.Map;
@@ -35,6 +36,20 @@ class OverviewPageTest {
             "http_503",
             "card_declined")
         .doesNotContain("<script", "style=");
+  }
+
+  @Test
+  void lateRejection_isShownWithALinkToItsJob() {
+    assertThat(fixture.get("vera", "/").body()).doesNotContain("Rejected or reversed later");
+    rejectLater();
+
+    String jobs = "/work?effect=no&contract=charge-card&code=no_funds";
+    assertThat(fixture.get("vera", "/").body())
+        .containsSubsequence(
+            "<b>0</b> succeeded, 1 accepted",
+            "Rejected or reversed later",
+            jobs.replace("&", "&amp;"));
+    assertThat(fixture.get("vera", jobs).body()).contains("order-accepted");
   }
 
   @Test
@@ -70,6 +85,7 @@ class OverviewPageTest {
   @Test
   @Tag("slow")
   void changingOneControl_keepsTheOtherSettings_andThePageIsAccessible() {
+    rejectLater();
     startOutage();
     try (Chromium chromium = Chromium.start()) {
       Page page =
@@ -91,6 +107,11 @@ class OverviewPageTest {
       assertThat(page.url()).contains("period=day", "refresh=off");
       PageChecks.verify(page, "overview");
     }
+  }
+
+  private void rejectLater() {
+    fixture.run("order-accepted", "a note", WorkExit.pending("ch_1", Duration.ofDays(2)));
+    fixture.queue().reportOutcome(ConsoleFixture.CHARGE, "ch_1", Evidence.rejected("no_funds"));
   }
 
   private long bufferAccessesOfOneRequest() {
