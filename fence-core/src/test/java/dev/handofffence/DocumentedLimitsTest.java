@@ -92,7 +92,6 @@ class DocumentedLimitsTest {
             () -> RetentionPolicy.of(Duration.ofDays(30), Duration.ofDays(30))),
         Named.of("empty role name", () -> DatabaseRoles.of("a", "", "c")),
         Named.of("a long role", () -> DatabaseRoles.of("a", "b".repeat(64), "c")),
-        Named.of("duplicate role name", () -> DatabaseRoles.of("a", "b", "c").retention("a")),
         Named.of("no poll interval", () -> polling(Duration.ZERO, MILLI)),
         Named.of("minimum poll interval above the maximum", () -> polling(HOUR, MILLI)),
         Named.of("a long poll interval", () -> polling(MILLI, HOUR.plus(NANO))),

@@ -149,11 +149,11 @@ class FailureAnalysisTest {
   }
 
   @Test
-  void ownerWithoutOtherRoles_isRejected() {
+  void applicationsLoginAsTheOwner_isRejected() {
     Map<String, Object> settings =
-        Map.of("fence.schema.mode", "deploy", "fence.owner.username", "x");
+        Map.of("fence.schema.mode", "deploy", "fence.owner.username", DATABASE.username());
     assertThat(analyzeFailedStartup(settings, OneDatabase.class).getAction())
-        .contains("fence.dispatcher.username");
+        .contains("remove fence.owner");
   }
 
   @Test

@@ -5,16 +5,21 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
+import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.spring.SmallContext.OneDatabase;
+import dev.handofffence.store.DatabaseRoles;
+import dev.handofffence.store.RetentionPolicy;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.testing.PostgresServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -57,9 +62,7 @@ class SeparateLoginsTest {
   @Test
   @Tag("slow")
   void namedProperties_alsoRepairAStoreThatTheOtherLoginHasCreated() {
-    WorkStore.of(
-            PostgresServer.shared().dataSource(database.name(), MIGRATOR, TestDatabase.PASSWORD))
-        .deploy();
+    WorkStore.of(as(MIGRATOR)).deploy();
 
     setTheNamedProperties(advice());
 
@@ -98,6 +101,45 @@ class SeparateLoginsTest {
     database.execute("select from paid");
   }
 
+  @Test
+  @Tag("slow")
+  void applicationsLogin_alsoOperatesAndPurges_evenIfItReplacesAnother() {
+    String former = "fence_spring_former";
+    database.createRole(former);
+    WorkStore.of(as(MIGRATOR))
+        .roles(DatabaseRoles.of(former, former, former).retention(former))
+        .deploy();
+    setLogin("owner", MIGRATOR);
+    start().close();
+    settings.clear(); // later starts need no owner
+
+    var context = start();
+
+    assertThat(context.getBean(WorkOperator.class).counts()).isEmpty();
+    var policy = RetentionPolicy.of(Duration.ofDays(1), Duration.ofDays(7));
+    WorkStore.of(context.getBean(DataSource.class)).purge(policy, Duration.ZERO);
+    assertRunsAJob(context);
+  }
+
+  @Test
+  @Tag("slow")
+  void omittedProperty_neitherLocksOutARole_norPassesItsPrivilegesOn() {
+    setLogin("owner", MIGRATOR);
+    setLogin("operator", "fence_spring_operator");
+    assertThat(advice()).contains("fence.dispatcher.username");
+    List.of("dispatcher", "viewer").forEach(task -> setLogin(task, "fence_spring_" + task));
+    start().close();
+
+    settings.keySet().removeIf(name -> name.startsWith("fence.viewer"));
+    start().close();
+    settings.keySet().removeIf(name -> name.matches("fence.(dispatcher|operator).*"));
+
+    assertThat(advice()).contains("fence.dispatcher.username");
+    assertThat(WorkOperator.of(as("fence_spring_viewer")).counts()).isEmpty();
+    assertThat(catchThrowable(() -> WorkOperator.of(as(database.username())).counts()))
+        .hasMessageContaining("42501");
+  }
+
   private void grantByDefault() {
     for (String privileges :
         List.of("usage on schemas", "select, insert, update, delete on tables")) {
@@ -117,13 +159,18 @@ class SeparateLoginsTest {
   }
 
   private void setTheNamedProperties(String advice) {
-    for (String service : List.of("owner", "dispatcher", "operator")) {
-      String login = service.equals("owner") ? MIGRATOR : "fence_spring_" + service;
-      database.createRole(login);
-      assertThat(advice).contains("fence." + service, "username and password");
-      settings.put("fence." + service + ".username", login);
-      settings.put("fence." + service + ".password", TestDatabase.PASSWORD);
-    }
+    assertThat(advice).contains("fence.owner", "username and password");
+    setLogin("owner", MIGRATOR);
+  }
+
+  private void setLogin(String task, String login) {
+    database.createRole(login);
+    settings.put("fence." + task + ".username", login);
+    settings.put("fence." + task + ".password", TestDatabase.PASSWORD);
+  }
+
+  private DataSource as(String login) {
+    return PostgresServer.shared().dataSource(database.name(), login, TestDatabase.PASSWORD);
   }
 
   private ConfigurableApplicationContext start() {

@@ -1,0 +1,48 @@
+package dev.handofffence.spring;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import javax.sql.DataSource;
+import org.jooq.DSLContext;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+
+/** Reads what a deployment must know beforehand. The schema may be missing, or of any version. */
+final class StoreSql {
+
+  /** Each restricted role has a privilege on its task's column of {@code durable.service_role}. */
+  private static final String SEPARATE_ROLES =
+      """
+      with tasks as (
+        select a.attname::text as task, g.grantee
+        from pg_catalog.pg_class c join pg_catalog.pg_attribute a on a.attrelid = c.oid, aclexplode(a.attacl) g
+        where c.relnamespace = to_regnamespace('durable') and c.relname = 'service_role'
+          and g.grantee not in (0, c.relowner))
+      select task, min(pg_get_userbyid(grantee)::text)
+      from tasks
+      where grantee not in (select grantee from tasks where task = 'runtime')
+      group by task
+      """;
+
+  private StoreSql() {}
+
+  /** Returns the store's restricted roles other than the runtime role, by task. */
+  static Map<String, String> separateRoles(DataSource source) {
+    return read(source, db -> db.fetch(SEPARATE_ROLES)).stream()
+        .collect(
+            Collectors.toMap(row -> row.get(0, String.class), row -> row.get(1, String.class)));
+  }
+
+  private static <T> T read(DataSource source, Function<DSLContext, T> query) {
+    try (Connection connection = source.getConnection()) {
+      return query.apply(DSL.using(connection, SQLDialect.POSTGRES));
+    } catch (SQLException e) {
+      throw new FenceException(Problem.STORE_UNAVAILABLE, "SQLSTATE " + e.getSQLState(), e);
+    }
+  }
+}
