@@ -5,6 +5,8 @@ import dev.handofffence.Problem;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import javax.sql.DataSource;
@@ -30,6 +32,17 @@ final class StoreSql {
       """;
 
   private StoreSql() {}
+
+  /** Returns the store's ID, or empty if the database has no store. */
+  static Optional<UUID> storeId(DataSource source) {
+    return read(
+        source,
+        db ->
+            db.fetchValue("select to_regclass('durable.store')::text") == null
+                ? Optional.empty()
+                : db.resultQuery("select store_id from durable.store")
+                    .fetchOptional(0, UUID.class));
+  }
 
   /** Returns the store's restricted roles other than the runtime role, by task. */
   static Map<String, String> separateRoles(DataSource source) {
