@@ -20,7 +20,7 @@ class EndpointAutoConfiguration {
   @Bean
   @ConditionalOnMissingBean
   FenceEndpoint fenceEndpoint(
-      ObjectProvider<Worker> worker, ObjectProvider<WorkOperator> operator) {
-    return new FenceEndpoint(worker.getIfUnique(), operator.getIfUnique());
+      ObjectProvider<Worker> workers, ObjectProvider<WorkOperator> operator) {
+    return new FenceEndpoint(workers.stream().toList(), operator.getIfUnique());
   }
 }

@@ -25,19 +25,19 @@ final class FenceEndpoint {
   /** A job is reported as overdue once it has been due for longer than this. */
   private static final Duration OVERDUE_AFTER = Duration.ofMinutes(1);
 
-  private final @Nullable Worker worker;
+  private final List<Worker> localWorkers;
   private final @Nullable WorkOperator operator;
 
-  FenceEndpoint(@Nullable Worker worker, @Nullable WorkOperator operator) {
-    this.worker = worker;
+  FenceEndpoint(List<Worker> localWorkers, @Nullable WorkOperator operator) {
+    this.localWorkers = localWorkers;
     this.operator = operator;
   }
 
   @ReadOperation
   public Map<String, Object> overview() {
     Map<String, Object> overview = new LinkedHashMap<>();
-    if (worker != null) {
-      overview.put("worker", HealthMapper.details(worker.health()));
+    if (!localWorkers.isEmpty()) {
+      overview.put("worker", HealthMapper.details(HealthMapper.worst(localWorkers)));
     }
     if (operator != null) {
       List<WorkCount> counts = operator.counts();
