@@ -7,6 +7,17 @@ where r.rolname = :role and p.enabled
 order by 1
 ;
 
+-- RoleSql.BLOCKED_BACKUP_ROLES
+select pg_catalog.quote_ident(r.rolname)
+from pg_catalog.pg_roles r
+  join pg_catalog.pg_namespace n on n.nspname = 'durable'
+where r.rolcanlogin and not r.rolbypassrls
+  and pg_catalog.has_database_privilege(r.oid, pg_catalog.current_database(), 'CONNECT')
+  and pg_catalog.pg_has_role(r.oid, 'pg_read_all_data', 'USAGE')
+  and not pg_catalog.pg_has_role(r.oid, n.nspowner, 'USAGE')
+order by 1
+;
+
 -- RoleSql.GRANTS
 select c.relname as object, a.attname as column_name, p.privilege
 from pg_catalog.pg_namespace n
