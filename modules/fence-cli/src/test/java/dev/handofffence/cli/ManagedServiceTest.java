@@ -91,7 +91,6 @@ class ManagedServiceTest {
       assertThat(result.err()).contains(shell.prefix + "_" + task);
       shell.sql("CREATE ROLE %p_" + task + " LOGIN");
     }
-    shell.sql("GRANT %p_runtime TO \"%p-admin\" WITH ADMIN OPTION");
     succeed(Options.FORWARDED, init);
   }
 

@@ -76,7 +76,11 @@ class RoleNamesTest {
     assertThat(advice()).isEmpty();
 
     // The former runtime role must lose its privileges.
-    init(shell.environment(), "--prefix", prefix, "--application", prefix + "_next");
+    superuser.execute("create role {0}", name(prefix + "_next"));
+    superuser.execute("alter role {0} login password 'test'", name(prefix + "_owner"));
+    WorkStore.of(as(prefix + "_owner", "test"))
+        .roles(DatabaseRoles.of(prefix + "_next", prefix + "_dispatcher", prefix + "_operator"))
+        .deploy();
     assertThat(
             superuser.fetchValue(
                 "select has_schema_privilege(?::name, 'durable', 'usage')", runtime))
