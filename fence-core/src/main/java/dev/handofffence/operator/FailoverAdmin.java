@@ -61,9 +61,10 @@ public interface FailoverAdmin {
    * Problem#NOT_AMBIGUOUS}), has a worker that may still send ({@link Problem#SENDER_AWAITED}), or
    * is running or not manual ({@link Problem#TRANSITION_REJECTED}).
    *
-   * <p>New jobs keep being suspended until {@link FailoverView#replayPeriodEndsAt}. To release only
-   * those that you have checked, pass the jobs of a {@linkplain WorkOperator#dryRun dry run} to
-   * {@link WorkFilter#exactly}. The jobs are updated in transactions of up to 500.
+   * <p>New jobs keep being suspended until {@link FailoverView#replayPeriodEndsAt}, and after an
+   * epoch rotation also until it is acknowledged. To release only those that you have checked, pass
+   * the jobs of a {@linkplain WorkOperator#dryRun dry run} to {@link WorkFilter#exactly}. The jobs
+   * are updated in transactions of up to 500.
    *
    * @param filter the jobs; it must select a contract or name its jobs
    * @param audit the reason, actor and command ID
