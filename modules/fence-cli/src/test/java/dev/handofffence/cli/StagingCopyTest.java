@@ -10,6 +10,8 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkState;
+import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.testing.PostgresCluster;
 import dev.handofffence.testing.SimulatedClock;
@@ -47,6 +49,8 @@ class StagingCopyTest {
   private static final List<WorkContract<String, String>> IN_USE =
       Stream.of(ProviderSafety.values()).map(safety -> contract("pay-" + safety, safety)).toList();
 
+  private static final WorkExit<String> SUCCESS = WorkExit.succeeded("paid");
+
   private final List<String> calls = new CopyOnWriteArrayList<>();
 
   @BeforeAll
@@ -57,7 +61,7 @@ class StagingCopyTest {
     for (var contract : IN_USE) {
       queue.enqueueAndCommit(contract.request("unanswered", ""));
       Worker.builder(queue)
-          .register(timingOut(contract, key -> {}))
+          .register(answering(contract, WorkExit.ambiguous("timeout"), key -> {}))
           .runOnce(1, Duration.ofMinutes(5));
       queue.enqueueAndCommit(contract.request("due", ""));
       queue.enqueueAndCommit(contract.request("tomorrow", "").delay(Duration.ofDays(1)));
@@ -78,12 +82,30 @@ class StagingCopyTest {
     SimulatedClock clock = new SimulatedClock(database(copy));
 
     followTheGuide(copy);
-    runWorker(copy);
-    clock.advance(Duration.ofDays(2));
-    queue(copy).scope("staging").enqueueAndCommit(RENEW.request("test", ""));
-    runWorker(copy);
 
-    assertThat(calls).containsOnly("test");
+    assertRunsOnlyNewJobs(copy, "first");
+    clock.advance(Duration.ofDays(2));
+    assertRunsOnlyNewJobs(copy, "later");
+    assertThat(WorkOperator.of(database(copy)).failovers().list())
+        .allMatch(failover -> failover.acknowledgedAt().isPresent());
+  }
+
+  private void assertRunsOnlyNewJobs(String copy, String key) {
+    WorkQueue staging = queue(copy).scope("staging");
+    Worker.Builder worker =
+        Worker.builder(queue(copy)).register(answering(RENEW, SUCCESS, calls::add));
+    for (var contract : IN_USE) {
+      staging.enqueueAndCommit(contract.request(key, ""));
+      worker = worker.register(answering(contract, SUCCESS, calls::add));
+    }
+    calls.clear();
+
+    assertThat(worker.runOnce(100, Duration.ofMinutes(5)).stoppedBy()).isEmpty();
+
+    assertThat(calls).containsOnly(key).hasSameSizeAs(IN_USE);
+    assertThat(IN_USE)
+        .map(contract -> staging.find(contract, key).orElseThrow().state())
+        .containsOnly(WorkState.SUCCEEDED);
   }
 
   private static void followTheGuide(String copy) throws IOException {
@@ -104,24 +126,16 @@ class StagingCopyTest {
     }
   }
 
-  private void runWorker(String copy) {
-    Worker.Builder worker = Worker.builder(queue(copy)).register(timingOut(RENEW, calls::add));
-    for (var contract : IN_USE) {
-      worker = worker.register(timingOut(contract, calls::add));
-    }
-    assertThat(worker.runOnce(100, Duration.ofMinutes(5)).stoppedBy()).isEmpty();
-  }
-
   /** Returns a definition that passes the job's key to the provider in each request and lookup. */
-  private static WorkDefinition<String, String> timingOut(
-      WorkContract<String, String> contract, Consumer<String> provider) {
+  private static WorkDefinition<String, String> answering(
+      WorkContract<String, String> contract, WorkExit<String> exit, Consumer<String> provider) {
     WorkDefinition<String, String> definition =
         WorkDefinition.of(contract)
             .alwaysAuthorized()
             .send(
                 work -> {
                   provider.accept(work.key());
-                  return WorkExit.ambiguous("timeout");
+                  return exit;
                 });
     return contract.providerSafety() == ProviderSafety.MANUAL_RESOLUTION
         ? definition
