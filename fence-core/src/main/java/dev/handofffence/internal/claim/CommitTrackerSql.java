@@ -37,6 +37,7 @@ final class CommitTrackerSql {
   static final Param<Long> LAPSE_MICROS = param("lapse_micros", SQLDataType.BIGINT);
   static final Param<Long> TIMELINE = param("timeline", SQLDataType.BIGINT);
   static final Param<Long> LAST_COMMIT_NO = param("last_commit_no", SQLDataType.BIGINT);
+  static final Param<Integer> LAST_FAILOVER_NO = param("last_failover_no", SQLDataType.INTEGER);
   static final Param<Long> NEXT_COMMIT_NO = param("next_commit_no", SQLDataType.BIGINT);
   static final Param<Long[]> SCOPE_KEYS = param("scope_keys", SQLDataType.BIGINT.array());
   static final Param<UUID[]> WORK_IDS = param("work_ids", SQLDataType.UUID.array());
@@ -53,6 +54,7 @@ final class CommitTrackerSql {
               Times.ofMicros(LAPSE_MICROS),
               TIMELINE,
               LAST_COMMIT_NO,
+              LAST_FAILOVER_NO,
               NEXT_COMMIT_NO,
               SCOPE_KEYS,
               WORK_IDS,

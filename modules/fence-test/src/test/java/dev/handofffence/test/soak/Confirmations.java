@@ -68,11 +68,9 @@ record Confirmations(Shop shop) {
         instance.kill();
       }
     }
-    // A newcomer that survives contradicts. With the declaration, one worker is enough.
-    boolean isConfirmed =
-        sender != Sender.KNOWN_WORKERS
-            && known.containsAll(survivors)
-            && (isDeclared ? !survivors.isEmpty() : survivors.equals(known));
+    // A newcomer that survives contradicts. Without a synchronous standby, the declaration changes
+    // nothing.
+    boolean isConfirmed = sender != Sender.KNOWN_WORKERS && survivors.equals(known);
     if (isConfirmed && sender == Sender.NEWCOMER) {
       orders.stream().filter(Order::isPaid).forEach(it -> it.limits.add(KnownLimit.UNKNOWN_WORKER));
     }
@@ -83,8 +81,7 @@ record Confirmations(Shop shop) {
     String outcome =
         "sent by " + sender + ", " + (failover.hasIntactSends() ? "confirmed" : "not confirmed");
     shop.journal.count("failovers with known workers, " + outcome);
-    if (failover.hasIntactSends() != isConfirmed
-        || failover.acknowledgedAt().isPresent() != (isConfirmed && isDeclared)) {
+    if (failover.hasIntactSends() != isConfirmed || failover.acknowledgedAt().isPresent()) {
       throw shop.journal.abort("a wrong conclusion from the workers: " + outcome + ", " + failover);
     }
     shop.database.clock.advance(Duration.ofMinutes(1)); // ends the wait for the workers
