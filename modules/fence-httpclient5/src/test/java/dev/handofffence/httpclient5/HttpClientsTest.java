@@ -242,6 +242,9 @@ class HttpClientsTest {
       assertThat(run(MANUAL_RESOLUTION, () -> transfer(http, bank, form)).effect()).isEqualTo(YES);
     }
     assertThat(bank.transfers).hasValue(3);
+
+    bank.closeConnections();
+    assertThat(http.call("GET", bank.url(), "")).isEqualTo(200);
   }
 
   @Tag("slow")

@@ -2,9 +2,11 @@ package dev.handofffence.okhttp;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.SendCheck;
+import dev.handofffence.testing.Nat;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -201,6 +203,21 @@ class RepeatsTest {
         .isNotInstanceOf(ProtocolException.class)
         .hasMessageNotContaining("before the request");
     assertThat(received).hasValue(1);
+  }
+
+  @Test
+  void followUpAfterASlowResponse_isSent() throws IOException {
+    builder.authenticator(
+        (route, response) -> {
+          assertThatCode(() -> Nat.age(SendChecks.class, Duration.ofMinutes(1)))
+              .doesNotThrowAnyException();
+          return response.request();
+        });
+    OkHttpClient client = connectedClient();
+    answers.add("401");
+
+    assertThat(call(client, Form.POST).code()).isEqualTo(200);
+    assertThat(received).hasValue(2);
   }
 
   /** OkHttp retries after a lost response only on a pooled connection, or with another address. */
