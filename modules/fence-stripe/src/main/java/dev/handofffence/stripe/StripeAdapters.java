@@ -65,7 +65,11 @@ public sealed interface StripeAdapters permits StripeAccount, DefaultStripeAdapt
 
   /**
    * Returns an adapter that captures the whole amount of a hold. The job fails if the hold has
-   * expired, was released or was captured by anyone else.
+   * expired or was released.
+   *
+   * <p>If anyone else has captured the hold, the job fails with the code {@code already_paid}. Its
+   * effect is {@code NO}, because the other capture may have taken a different amount. The customer
+   * has paid, however, so check the code before you ask for another payment.
    *
    * @param <P> the payload type
    * @param paymentIntent returns the ID of the PaymentIntent
@@ -86,8 +90,8 @@ public sealed interface StripeAdapters permits StripeAccount, DefaultStripeAdapt
 
   /**
    * Returns an adapter that cancels a PaymentIntent, to release a hold or to stop waiting for a
-   * customer. The job also succeeds if the PaymentIntent was already canceled. It fails if the
-   * payment has succeeded.
+   * customer. The job also succeeds if the PaymentIntent was already canceled. It fails with the
+   * code {@code already_paid} if the payment has succeeded.
    *
    * @param <P> the payload type
    * @param paymentIntent returns the ID of the PaymentIntent
