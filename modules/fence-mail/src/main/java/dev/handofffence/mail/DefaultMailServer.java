@@ -13,7 +13,7 @@ import jakarta.mail.Session;
 import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 
-/** The implementation of {@link MailServer}. */
+/** A {@link MailServer} with fixed settings. */
 final class DefaultMailServer implements MailServer {
 
   private final Session session;
@@ -63,7 +63,7 @@ final class DefaultMailServer implements MailServer {
 
   @Override
   public <P> ProviderAdapter<P, Void> message(Composer<P> composer) {
-    return new MailAdapter<>(this, requireNonNull(composer, "composer"));
+    return new MailAdapter<>(() -> this, requireNonNull(composer, "composer"));
   }
 
   Session session() {
