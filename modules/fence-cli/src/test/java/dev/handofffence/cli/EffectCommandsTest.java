@@ -210,6 +210,16 @@ class EffectCommandsTest {
   }
 
   @Test
+  void retryOfARejectedJob_saysThatTheRejectionMayOnlyBeRepeated() {
+    createCanceledAndRejectedJobs();
+    String[] advice = {"only repeat its rejection", "replace"};
+
+    assertThat(change("retry rejected").out().replaceAll("\\s+", " ")).contains(advice);
+    assertThat(change("retry --all --include-rejected").err().replaceAll("\\s+", " "))
+        .contains(advice);
+  }
+
+  @Test
   void retryOptions_arePreviewedAndSurviveTheConfirmation() {
     createCanceledAndRejectedJobs();
 
