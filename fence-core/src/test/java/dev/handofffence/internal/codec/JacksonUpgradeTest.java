@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import com.fasterxml.jackson.annotation.JacksonAnnotationsInside;
+import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
@@ -19,6 +21,7 @@ import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.annotation.JsonNaming;
 import com.fasterxml.jackson.databind.annotation.JsonPOJOBuilder;
 import com.fasterxml.jackson.databind.annotation.JsonSerialize;
+import java.io.IOException;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.net.URL;
@@ -276,6 +279,182 @@ class JacksonUpgradeTest {
         .isEqualTo(new String(two.encode(value), UTF_8));
   }
 
+  public static class WithInheritedSecret {
+    @JsonIgnore protected String pin = "secret";
+  }
+
+  @SuppressWarnings("ConstantField") // the spellings are under test
+  public static final class Secrets extends WithInheritedSecret {
+    public long cents = 700;
+    @JsonIgnore String cvv = "secret";
+    @JsonIgnore String eMail = "secret";
+    @JsonIgnore String PAN = "secret";
+    @JsonIgnore String userID = "secret";
+    @JsonIgnore boolean vip;
+    @JsonIgnore boolean isBlocked;
+    @JsonIgnore Boolean isAdult = true;
+
+    public String getPIN() {
+      return pin;
+    }
+
+    public String getCVV() {
+      return cvv;
+    }
+
+    public void setCVV(String value) {
+      cvv = value;
+    }
+
+    public String getEMail() {
+      return eMail;
+    }
+
+    public String getPan() {
+      return PAN;
+    }
+
+    public String getUserId() {
+      return userID;
+    }
+
+    public boolean isVIP() {
+      return vip;
+    }
+
+    public boolean isBlocked() {
+      return isBlocked;
+    }
+
+    public Boolean getAdult() {
+      return isAdult;
+    }
+  }
+
+  public static final class Renamed {
+    @JsonAlias("account")
+    private @Nullable String iban;
+
+    @JsonProperty("e_mail")
+    private @Nullable String eMail;
+
+    private @Nullable String url;
+
+    public @Nullable String getIBAN() {
+      return iban;
+    }
+
+    public void setIBAN(@Nullable String value) {
+      iban = value;
+    }
+
+    public @Nullable String getEMail() {
+      return eMail;
+    }
+
+    public @Nullable String getURL() {
+      return url;
+    }
+  }
+
+  /** Each parameter uses the name under which its property is written. */
+  public static final class WithCreator {
+    private final boolean isPaid;
+    @JsonProperty private final boolean isSent;
+
+    @JsonProperty("isNew")
+    private final boolean isNew;
+
+    @JsonCreator
+    WithCreator(
+        @JsonProperty("paid") boolean paid,
+        @JsonProperty("isSent") boolean sent,
+        @JsonProperty("isNew") boolean fresh) {
+      isPaid = paid;
+      isSent = sent;
+      isNew = fresh;
+    }
+
+    public boolean isPaid() {
+      return isPaid;
+    }
+
+    public boolean isSent() {
+      return isSent;
+    }
+
+    @JsonIgnore
+    public boolean isNew() {
+      return isNew;
+    }
+  }
+
+  /** Its ignored fields only resemble the getters of other fields. */
+  public static final class Similar {
+    private long paid;
+    private long total;
+    @JsonIgnore boolean isPaid;
+    @JsonIgnore boolean isDue;
+
+    public long getPaid() {
+      return paid;
+    }
+
+    public long getDue() {
+      return total;
+    }
+
+    public void setDue(long cents) {
+      total = cents;
+    }
+  }
+
+  static Stream<Arguments> spellings() {
+    String flags = "{'isNew':true,'isSent':true,'paid':true}";
+    return Stream.of(
+        arguments(new Secrets(), "{'cents':7}", "{'cents':7}"),
+        arguments(new Renamed(), "{'account':'XX12'}", "{'IBAN':'XX12'}"),
+        arguments(new Renamed(), "{'e_mail':'a'}", "{'e_mail':'a'}"),
+        arguments(new Renamed(), "{'URL':'/a'}", "{'URL':'/a'}"),
+        arguments(new WithCreator(true, true, true), flags, flags),
+        arguments(new Similar(), "{'due':3,'paid':7}", "{'due':3,'paid':7}"));
+  }
+
+  @ParameterizedTest
+  @MethodSource("spellings")
+  void field_belongsToAGetterWithAnotherSpelling(Object bean, String stored, String written) {
+    for (VerifyingCodec<Object> codec : List.of(jackson2(bean), jackson3(bean))) {
+      Object value = codec.decode(stored.replace('\'', '"').getBytes(UTF_8));
+
+      assertThat(new String(codec.encode(value), UTF_8))
+          .as("%s", codec)
+          .isEqualTo(written.replace('\'', '"'));
+    }
+  }
+
+  /** Lombok's {@code @Value} generates such a class. */
+  @Test
+  void constructorParameter_staysWithItsField(@TempDir Path folder) throws Exception {
+    Path source =
+        Files.writeString(
+            folder.resolve("Payee.java"),
+            """
+            public class Payee {
+              private final String eMail;
+              private final boolean isNew;
+              @java.beans.ConstructorProperties({"eMail", "isNew"})
+              public Payee(String eMail, boolean isNew) { this.eMail = eMail; this.isNew = isNew; }
+              public String getEMail() { return eMail; }
+              public boolean isNew() { return isNew; }
+            }
+            """);
+
+    try (var loader = compile(source)) {
+      var constructor = loader.loadClass("Payee").getConstructor(String.class, boolean.class);
+      value_arrivesEqualInBothDirections(constructor.newInstance("ada@example.com", true));
+    }
+  }
+
   /** Spring Boot compiles with {@code -parameters}, which lets Jackson find such a constructor. */
   @Test
   void beanWithASecondConstructor_isCreatedWithTheDefaultOne(@TempDir Path folder)
@@ -293,10 +472,8 @@ class JacksonUpgradeTest {
               public String getCurrency() { return "EUR"; }
             }
             """);
-    String[] options = {"-proc:none", "-parameters", "-cp", folder.toString(), source.toString()};
-    assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, options)).isZero();
 
-    try (var loader = new URLClassLoader(new URL[] {folder.toUri().toURL()})) {
+    try (var loader = compile(source)) {
       var constructor = loader.loadClass("Invoice").getConstructor(long.class, String.class);
       value_arrivesEqualInBothDirections(constructor.newInstance(7, "EUR"));
     }
@@ -429,12 +606,21 @@ class JacksonUpgradeTest {
     String[] names = {
       "@com.fasterxml.jackson.databind.annotation." + annotation,
       "@tools.jackson.databind.annotation." + annotation,
-      JacksonUpgradeTest.class.getName()
+      JacksonUpgradeTest.class.getName(),
+      "configure it for Jackson 3",
+      "supply a PayloadCodec"
     };
 
     assertThatThrownBy(() -> three.decode(stored)).hasMessageContainingAll(names);
     assertThatThrownBy(() -> three.encode(value)).hasMessageContainingAll(names);
     assertThatThrownBy(() -> three.decode(stored)).as("again").hasMessageContainingAll(names);
+  }
+
+  private static URLClassLoader compile(Path source) throws IOException {
+    Path folder = source.resolveSibling("");
+    String[] options = {"-proc:none", "-parameters", "-cp", folder.toString(), source.toString()};
+    assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, options)).isZero();
+    return new URLClassLoader(new URL[] {folder.toUri().toURL()});
   }
 
   private static VerifyingCodec<Object> jackson2(Object value) {

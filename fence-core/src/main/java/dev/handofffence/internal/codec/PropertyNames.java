@@ -1,0 +1,92 @@
+package dev.handofffence.internal.codec;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import java.lang.reflect.Field;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives one name to a bean's field and getter if their names differ only in case, as with {@code
+ * cvv} and {@code getCVV()}, or in a boolean field's prefix {@code is}. Jackson would see two
+ * properties, and write the getter's value without the field's annotations, such as
+ * {@code @JsonIgnore}.
+ *
+ * <p>A getter with any other name is a property of its own, because it may compute its value.
+ */
+final class PropertyNames {
+
+  private static final Pattern GETTER = Pattern.compile("(?:get|is)(.+)");
+
+  private final Map<String, String> replacements = new HashMap<>();
+
+  PropertyNames(Class<?> bean) {
+    List<Field> fields =
+        Stream.<Class<?>>iterate(bean, Objects::nonNull, Class::getSuperclass)
+            .flatMap(owner -> Stream.of(owner.getDeclaredFields()))
+            .filter(field -> !Modifier.isStatic(field.getModifiers()))
+            .toList();
+    List<Getter> getters =
+        Stream.of(bean.getMethods())
+            .flatMap(method -> Getter.of(method).stream())
+            .distinct()
+            .toList();
+    for (Field field : fields) {
+      List<Getter> matches = getters.stream().filter(getter -> getter.matches(field)).toList();
+      if (matches.size() == 1 && fields.stream().filter(matches.get(0)::matches).count() == 1) {
+        join(field, matches.get(0));
+      }
+    }
+  }
+
+  /** Keeps the name that Jackson writes anyway, because a creator's parameter may refer to it. */
+  private void join(Field field, Getter getter) {
+    if (Modifier.isPublic(field.getModifiers())
+        || field.isAnnotationPresent(JsonProperty.class)
+        || KotlinProperties.isKotlin(field.getDeclaringClass())) {
+      replacements.put(getter.property, field.getName());
+    } else {
+      replacements.put(field.getName(), getter.property);
+    }
+  }
+
+  /** Returns the property for the name that Jackson has derived from a field or method, if any. */
+  @Nullable String of(@Nullable String name) {
+    return name == null ? null : replacements.getOrDefault(name, name);
+  }
+
+  private record Getter(String property, boolean isBoolean) {
+
+    static Optional<Getter> of(Method method) {
+      Matcher name = GETTER.matcher(method.getName());
+      Class<?> type = method.getReturnType();
+      return name.matches()
+              && method.getParameterCount() == 0
+              && !Modifier.isStatic(method.getModifiers())
+          ? Optional.of(
+              new Getter(
+                  decapitalize(name.group(1)), type == boolean.class || type == Boolean.class))
+          : Optional.empty();
+    }
+
+    /** Follows section 8.8 of the JavaBeans specification, as both codecs do. */
+    private static String decapitalize(String name) {
+      return name.length() > 1 && Character.isUpperCase(name.charAt(1))
+          ? name
+          : Character.toLowerCase(name.charAt(0)) + name.substring(1);
+    }
+
+    boolean matches(Field field) {
+      return field.getName().equalsIgnoreCase(property)
+          || (isBoolean && field.getName().equalsIgnoreCase("is" + property));
+    }
+  }
+}
