@@ -42,7 +42,10 @@ class HangSweepTest {
                     // Whether a worker reaches some of its statements depends on the order of its
                     // threads.
                     if (!result.get()) {
-                      assertThat(site).as("a site that was not reached").startsWith("sql");
+                      assertThat(site)
+                          .as("a site that was not reached")
+                          .startsWith("sql")
+                          .isNotIn(HangingShop.LOCKED_OUTCOME);
                       System.out.println("Not reached: " + site);
                     }
                   }));
@@ -53,7 +56,7 @@ class HangSweepTest {
   }
 
   private static Set<String> findSites() throws IOException {
-    try (HangingShop shop = new HangingShop("none", 0)) {
+    try (HangingShop shop = new HangingShop(HangingShop.NO_SITE, 0)) {
       shop.order();
       shop.await("the orders", shop::hasServedLastOrders);
       Set<String> sites = shop.sites();
@@ -69,6 +72,7 @@ class HangSweepTest {
                   "reconciler",
                   "schedules"))
           .allMatch(thread -> sites.stream().anyMatch(site -> site.startsWith("sql " + thread)));
+      assertThat(sites).containsAll(HangingShop.LOCKED_OUTCOME);
       return sites;
     }
   }
