@@ -29,6 +29,11 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
  * queue is cleared before each test; application tables are not. Clearing fails while a background
  * worker has a live heartbeat, so close any worker that a test starts.
  *
+ * <p>A {@code @Nested} class shares the database of its enclosing class, unless it has this
+ * annotation with other settings. Its tests then get a database of their own, which is also passed
+ * to the enclosing class's {@code @BeforeEach} methods and, if it runs for each test, its
+ * constructor.
+ *
  * <p>The test's sessions have a {@code lock_timeout} of 10 seconds and a {@code statement_timeout}
  * of 30 seconds. They may stay idle in a transaction for 24 days, so a breakpoint does not end
  * them.
