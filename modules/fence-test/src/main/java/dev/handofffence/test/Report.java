@@ -86,8 +86,7 @@ final class Report {
                               + ".\n\n",
                           suffix)));
       results.values().stream()
-          .flatMap(group -> group.get(0).run().attempts().stream())
-          .flatMap(attempt -> attempt.errors().stream())
+          .flatMap(group -> group.get(0).run().errors())
           .distinct()
           .limit(MAX_LISTED)
           .forEach(failure::addSuppressed);

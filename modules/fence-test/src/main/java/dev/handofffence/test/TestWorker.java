@@ -133,6 +133,10 @@ public interface TestWorker {
    * #allowUnlockedReads reads without a lock} or {@linkplain #allowUnlockedAuthorization takes no
    * lock}. As a side effect, it deletes all jobs from the queue.
    *
+   * <p>If the job has a reconciler, it must find each effect, report no other operation, and not
+   * keep throwing. It must not call the fake, so answer its search from {@link
+   * FakeProvider#effects}.
+   *
    * <p>One scenario disables the queue's scope, and enables it again when it ends. If the process
    * is killed in between, the scope stays disabled ({@link Problem#SCOPE_DISABLED}), and you need a
    * new test database.
@@ -182,7 +186,8 @@ public interface TestWorker {
    * first request had one.
    *
    * <p>A reconciler's requests are forwarded without faults. The stub must answer them according to
-   * the requests that it has received.
+   * the requests that it has received. A proxy cannot tell a search from a charge, so only a {@link
+   * FakeProvider} reveals a reconciler that repeats the job's request.
    *
    * @param <P> the payload type
    * @param <R> the result type

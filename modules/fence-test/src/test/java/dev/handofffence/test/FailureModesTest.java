@@ -32,8 +32,11 @@ import java.net.SocketTimeoutException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.logging.Logger;
 import java.util.logging.SimpleFormatter;
@@ -42,6 +45,10 @@ import org.jooq.DSLContext;
 import org.jooq.exception.DataAccessException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests {@link TestWorker#verifyFailureModes}, which runs an executor in scenarios such as a lost
@@ -234,6 +241,100 @@ final class FailureModesTest {
     assertThatThrownBy(() -> verifyFailureModes(executor.definition()))
         .hasMessageContaining(Mistake.MISSED_EFFECT.symptom())
         .hasMessageNotContaining("notFound");
+  }
+
+  @Test
+  @Tag("slow")
+  void reconcilerThatRepeatsTheRequest_isDetected() {
+    var job = reconciled(PROVIDER_KEYED, key -> Evidence.applied(bank.call(key)));
+    assertThatThrownBy(() -> verifyFailureModes(job))
+        .hasMessageContaining(Mistake.SENT_BY_RECONCILER.symptom());
+  }
+
+  @Tag("slow")
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void reconcilerThatThrows_isReportedWithItsException(boolean onlyIfEmpty) {
+    var job =
+        reconciled(
+            PROVIDER_KEYED,
+            key -> {
+              if (onlyIfEmpty && bank.effects().contains(key)) {
+                return Evidence.applied("ch_1");
+              }
+              throw new IllegalStateException("a bug in the lookup");
+            });
+    assertThatThrownBy(() -> verifyFailureModes(job))
+        .hasMessageContaining(Mistake.LOOKUP_FAILED.symptom())
+        .hasStackTraceContaining("a bug in the lookup");
+  }
+
+  @Test
+  @Tag("slow")
+  void reconcilerThatNeverKnows_isDetected() {
+    var job = reconciled(PROVIDER_KEYED, key -> Evidence.unknown());
+    assertThatThrownBy(() -> verifyFailureModes(job))
+        .hasMessageContaining(Mistake.MISSED_EFFECT.symptom());
+  }
+
+  @Tag("slow")
+  @ParameterizedTest
+  @CsvSource({"RECONCILE_BEFORE_RETRY, false", "PROVIDER_KEYED, false", "IDEMPOTENT, true"})
+  void reconcilerThatAlwaysFindsAnOperation_isDetected(ProviderSafety safety, boolean isPending) {
+    var job =
+        reconciled(
+            safety,
+            key ->
+                isPending
+                    ? Evidence.pending("ch_1", Duration.ofDays(1))
+                    : Evidence.applied("ch_1"));
+    assertThatThrownBy(() -> verifyFailureModes(job))
+        .hasMessageContaining(Mistake.INVENTED_EFFECT.symptom());
+  }
+
+  @Tag("slow")
+  @ParameterizedTest
+  @EnumSource(names = {"PROVIDER_KEYED", "IDEMPOTENT"})
+  void optionalReconcilerThatRecoversFromAFailure_passes(ProviderSafety safety) {
+    Set<UUID> asked = ConcurrentHashMap.newKeySet();
+    verifyFailureModes(
+        reconciled(
+            safety,
+            key -> {
+              if (asked.add(key)) {
+                throw new IllegalStateException("the stub was slow");
+              }
+              return bank.effects().contains(key) ? Evidence.applied("ch_1") : Evidence.notFound();
+            }));
+  }
+
+  @Test
+  @Tag("slow")
+  void authorizationThatFailsOnEveryRetryAfterALookup_isDetected() {
+    ReconcilingExecutor executor =
+        new ReconcilingExecutor(
+            work ->
+                work.handOff(
+                        tx ->
+                            tx.execute(
+                                    "insert into charge values (?, ?)",
+                                    work.providerKey(),
+                                    work.workId())
+                                == 1)
+                    .thenSend(key -> succeeded(bank.call(key))),
+            key -> bank.effects().contains(key) ? Evidence.applied("ch_1") : Evidence.ruledOut());
+    assertThatThrownBy(() -> verifyFailureModes(executor.definition()))
+        .hasMessageContaining(Mistake.STUCK.symptom());
+  }
+
+  private WorkDefinition<String, String> reconciled(
+      ProviderSafety safety, Function<UUID, Evidence<String>> lookup) {
+    return WorkDefinition.of(contract(safety))
+        .alwaysAuthorized()
+        .send(work -> succeeded(bank.call(work.providerKey())))
+        .reconcile(
+            LookupDelay.atMost(Duration.ofMinutes(5)),
+            (work, cancellation) -> lookup.apply(work.providerKey()));
   }
 
   @Test
