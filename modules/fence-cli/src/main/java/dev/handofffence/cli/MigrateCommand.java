@@ -18,7 +18,7 @@ final class MigrateCommand extends StoreCommand {
   @Override
   public Integer call() throws SQLException {
     WorkStore.of(SchemaOwner.of(database)).deploy();
-    out().println("The schema is up to date.");
+    print(Rows.one().with("upToDate", true), "The schema is up to date.");
     return ExitCode.OK;
   }
 }

@@ -107,7 +107,7 @@ class EncryptCommandTest {
         .doesNotContain("keyData");
   }
 
-  private static Path keyset(Path file, Parameters type) throws Exception {
+  static Path keyset(Path file, Parameters type) throws Exception {
     return Files.writeString(
         file,
         TinkJsonProtoKeysetFormat.serializeKeyset(
