@@ -59,7 +59,9 @@ class SendAgainTest {
             "Send 1 job again? [y/N] ",
             "Send 2 jobs again, and change 1 other job? [y/N] ");
     assertThat(job("a").effect()).isEqualTo(Effect.UNKNOWN);
-    assertThat(list("--needs-attention")).contains(providerKeys).contains("NOT_FOUND");
+    assertThat(list("--needs-attention --columns key,providerKey,lastLookup,lookupResult"))
+        .contains(providerKeys)
+        .contains("NOT_FOUND");
     assertThat(list("--needs-attention --json")).contains(providerKeys).contains("lastLookup");
   }
 
