@@ -86,7 +86,7 @@ class EffectCommandsTest {
         .runOnce(1, Duration.ofMinutes(5));
 
     assertThat(shell.fence("work", "show", "parcel").out())
-        .contains("Checking with the provider", "no decision is needed; the next lookup is at")
+        .contains("Checking with the provider", "No decision is needed", "nextLookup")
         .doesNotContain("fence work resolve");
     assertThat(shell.fence("stats").out()).contains("Backlog: 1 ");
     assertThat(shell.fence("work", "list", "--needs-attention").out()).doesNotContain("parcel");

@@ -4,6 +4,7 @@ import dev.handofffence.WorkState;
 import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.LookupView;
+import dev.handofffence.operator.NextStep;
 import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.WorkContent;
 import dev.handofffence.operator.WorkDetails;
@@ -21,7 +22,10 @@ import java.util.Set;
  * @param content the payload and result, or empty if the user may not read them
  */
 record EffectSection(
-    WorkDetails details, Optional<FlowWait> flowWait, Optional<WorkContent> content) {
+    WorkDetails details,
+    Optional<FlowWait> flowWait,
+    Optional<NextStep> nextStep,
+    Optional<WorkContent> content) {
 
   /**
    * The longest result shown in this section. Longer results appear only in the section of the page
@@ -40,7 +44,7 @@ record EffectSection(
         Labels.lower(work.effect()),
         Labels.capitalized(work.effect()),
         describeEffect(),
-        Labels.nextStep(work),
+        nextStep.map(NextStep::description),
         Labels.status(work),
         details
             .runningAttempt()
@@ -106,9 +110,8 @@ record EffectSection(
             case READY, SUSPENDED ->
                 describeLostWorker() + "A request may have reached the provider.";
             case FAILED, CANCELED ->
-                "A late report, a failover or a restore has made the job's outcome ambiguous. Check with the provider, then record the outcome.";
-            case SUCCEEDED ->
-                "A later outcome contradicts the job's state. Check with the provider, then record the outcome.";
+                "A late report, a failover or a restore has made the job's outcome ambiguous.";
+            case SUCCEEDED -> "A later outcome contradicts the job's state.";
           };
     };
   }

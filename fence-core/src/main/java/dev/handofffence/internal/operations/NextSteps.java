@@ -1,0 +1,62 @@
+package dev.handofffence.internal.operations;
+
+import dev.handofffence.Effect;
+import dev.handofffence.Problem;
+import dev.handofffence.WorkState;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.DisplayStatus;
+import dev.handofffence.operator.NextStep;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkView;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Decides the {@link NextStep} of a job. */
+final class NextSteps {
+
+  private NextSteps() {}
+
+  static @Nullable NextStep of(WorkOperator operator, WorkView work) {
+    if (work.state().isTerminal()) {
+      return whenFinished(operator, work);
+    } else if (!work.needsAttention()) {
+      return work.effect() == Effect.UNKNOWN ? NextStep.WAIT : null;
+    } else if (work.status() != DisplayStatus.NEEDS_ATTENTION) {
+      return NextStep.FIX_OR_CANCEL;
+    } else if (work.effect() == Effect.NO) {
+      return refusalsOfRetry(operator, work).isEmpty() ? NextStep.RETRY_OR_CANCEL : NextStep.CANCEL;
+    }
+    return switch (work.suspendReason().orElseThrow()) {
+      case NOT_FOUND -> NextStep.ASK_PROVIDER;
+      case AWAITING_SENDER -> NextStep.AWAIT_SENDER;
+      default -> NextStep.RESOLVE;
+    };
+  }
+
+  private static @Nullable NextStep whenFinished(WorkOperator operator, WorkView work) {
+    if (work.effect() == Effect.UNKNOWN) {
+      return NextStep.RESOLVE;
+    } else if (work.hasFailingCall()) {
+      return NextStep.FIX_CALLBACK;
+    } else if (work.isPurged() || work.state() == WorkState.SUCCEEDED) {
+      return null;
+    } else if (work.effect() == Effect.YES) {
+      return NextStep.REVIEW_CONFLICT;
+    } else if (work.state() == WorkState.CANCELED || work.cancelRequestedAt().isPresent()) {
+      return null;
+    }
+    Set<Problem> refusals = refusalsOfRetry(operator, work);
+    if (refusals.isEmpty()) {
+      return NextStep.FIX_AND_RETRY;
+    }
+    return refusals.contains(Problem.NOT_REQUESTED) || refusals.contains(Problem.DEADLINE_PASSED)
+        ? NextStep.REPLACE
+        : null;
+  }
+
+  private static Set<Problem> refusalsOfRetry(WorkOperator operator, WorkView work) {
+    WorkFilter job = WorkFilter.byId(work.workId()).scope(work.scope());
+    return operator.dryRun().retry(job, AuditInfo.reason("preview")).refused().keySet();
+  }
+}

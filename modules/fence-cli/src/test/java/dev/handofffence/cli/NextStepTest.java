@@ -1,0 +1,103 @@
+package dev.handofffence.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.console.ConsoleRequest;
+import dev.handofffence.console.ConsoleUser;
+import dev.handofffence.console.FenceConsole;
+import dev.handofffence.worker.Worker;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** Tests that the CLI and the console give the same cause, and a next step that is possible. */
+class NextStepTest {
+
+  private static final WorkContract<String, String> CHARGE =
+      WorkContract.of("charge-card", String.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
+
+  @AutoClose private final Shell shell = Shell.initialized();
+  private final WorkQueue queue = WorkQueue.of(DSL.using(shell.dataSource(), SQLDialect.POSTGRES));
+
+  @Test
+  void suspendedJob_isResolved_andThenRetried() throws IOException {
+    queue.enqueueAndCommit(CHARGE.request("order-1", ""));
+    run(WorkExit.ambiguous("timeout"));
+    assertThat(nextStepOfBoth()).contains("fence work resolve");
+
+    fence("work resolve order-1 --not-applied --reason test");
+    assertThat(nextStepOfBoth()).contains("fence work retry");
+    assertThat(fence("work retry order-1 --reason test").exit()).isZero();
+  }
+
+  @Test
+  void failedJob_isRetried_unlessItsScopeIsDisabled() throws IOException {
+    queue.scope("acme").enqueueAndCommit(CHARGE.request("order-1", ""));
+    run(WorkExit.failedWithoutEffect("http_401"));
+    assertThat(nextStepOfBoth()).contains("fence work retry");
+
+    fence("scopes disable acme --yes --reason test");
+    assertThat(nextStepOfBoth()).isEmpty();
+  }
+
+  @Test
+  void rejectedJob_isReplaced() throws IOException {
+    queue.enqueueAndCommit(CHARGE.request("order-1", ""));
+    run(WorkExit.rejected("card_declined"));
+
+    assertThat(nextStepOfBoth()).contains("replace").doesNotContain("fence work retry");
+  }
+
+  @Test
+  void jobPastItsDeadline_isNotRetried() throws IOException {
+    queue.enqueueAndCommit(CHARGE.request("order-1", ""));
+    run(WorkExit.failedWithoutEffect("http_401"));
+    shell.sql(
+        "SET session_replication_role = replica; UPDATE durable.work SET deadline_at = now()");
+
+    assertThat(fence("work show order-1").out()).doesNotContain("fence work retry");
+    assertThat(nextStepOfBoth()).contains("replace");
+  }
+
+  /** Returns the CLI's next step, which is that of the console followed by a command. */
+  private String nextStepOfBoth() throws IOException {
+    JsonNode job =
+        new ObjectMapper().readTree(fence("work show order-1 --json").out()).findParent("why");
+    String code = "<code>" + job.get("code").asText() + "</code>";
+    String why = job.get("why").asText();
+    String next = job.path("next").asText();
+
+    assertThat(page("/work")).contains(code, why);
+    assertThat(page("/work/" + job.get("id").asText()))
+        .contains(code, why, next.replaceFirst(" Command: .*", ""));
+    return next;
+  }
+
+  private String page(String path) {
+    var request = ConsoleRequest.of("GET", "", path, ConsoleUser.viewer("vera"));
+    return new String(
+            FenceConsole.of(shell.dataSource()).handle(request).body(), StandardCharsets.UTF_8)
+        .replace("&#39;", "'");
+  }
+
+  private void run(WorkExit<String> exit) {
+    Worker.builder(queue)
+        .register(WorkDefinition.of(CHARGE).alwaysAuthorized().send(job -> exit))
+        .runOnce(10, Duration.ofMinutes(5));
+  }
+
+  private Shell.Result fence(String command) {
+    return shell.fence(command.split(" "));
+  }
+}
