@@ -54,7 +54,8 @@ final class BulkActionPage implements Submission {
         .toList();
   }
 
-  Html form() {
+  /** Renders the form for the matches of a filter. A command refuses a key of several jobs. */
+  Html form(WorkFilter filter) {
     List<Html> actions =
         Arrays.stream(Action.values())
             .map(
@@ -82,7 +83,7 @@ final class BulkActionPage implements Submission {
         ActionInput.checkbox(ActionInput.INCLUDE_CANCELED, "Also retry canceled jobs"),
         ActionInput.checkbox(
             ActionInput.INCLUDE_REJECTED, "Also retry jobs that the provider rejected"),
-        criteria.isEmpty()
+        criteria.isEmpty() || filter.key().isPresent()
             ? Html.EMPTY
             : Html.of("<button class=\"all-matches\">Preview all matches</button>"));
   }

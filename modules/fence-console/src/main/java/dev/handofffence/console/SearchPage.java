@@ -88,8 +88,9 @@ final class SearchPage {
                 .map(prefix -> Html.of("<p>Keys that start with {}</p>", Labels.code(prefix))),
             filter.needsAttention()
                 ? Html.of(
-                    "<p>Only jobs that need attention are shown.</p>{}", results(matches, isWhole))
-                : results(matches, isWhole),
+                    "<p>Only jobs that need attention are shown.</p>{}",
+                    results(filter, matches, isWhole))
+                : results(filter, matches, isWhole),
             continuation(result)));
   }
 
@@ -205,7 +206,7 @@ final class SearchPage {
         .toList();
   }
 
-  private Html results(List<WorkView> matches, boolean isWhole) {
+  private Html results(WorkFilter filter, List<WorkView> matches, boolean isWhole) {
     if (matches.isEmpty() && !isWhole) {
       return Layout.messageBox("plain", "No matches in this part of the search.");
     } else if (matches.isEmpty()) {
@@ -231,7 +232,7 @@ final class SearchPage {
                 .map(work -> row(work, Optional.ofNullable(descriptions.get(work.workId()))))
                 .toList()),
         Labels.providerKeys(matches.stream().map(WorkView::providerKey).toList()),
-        canOperate ? new BulkActionPage(context).form() : Html.EMPTY);
+        canOperate ? new BulkActionPage(context).form(filter) : Html.EMPTY);
   }
 
   private Html matchSummary(int matches, boolean isWhole) {
