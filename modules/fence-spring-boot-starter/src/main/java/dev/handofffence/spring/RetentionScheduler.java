@@ -1,11 +1,13 @@
 package dev.handofffence.spring;
 
+import dev.handofffence.FenceException;
 import dev.handofffence.store.RetentionPolicy;
 import dev.handofffence.store.RetentionResult;
 import dev.handofffence.store.WorkStore;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.jooq.exception.DataAccessException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
@@ -77,9 +79,18 @@ final class RetentionScheduler implements SmartInitializingSingleton, Disposable
       }
       LOG.info("Retention removed {} jobs", removed);
     } catch (RuntimeException | Error e) {
-      // Log only the class, because the message may contain SQL.
-      LOG.warn("Retention failed with {}; retrying in {}", e.getClass().getName(), interval);
+      LOG.warn("Retention failed with {}; retrying in {}", describe(e), interval);
     }
+  }
+
+  /** Omits the message, because it may contain SQL. */
+  private static String describe(Throwable failure) {
+    if (failure instanceof FenceException known) {
+      return known.problem().code();
+    }
+    return failure instanceof DataAccessException sql
+        ? "SQLSTATE " + sql.sqlState()
+        : failure.getClass().getName();
   }
 
   @Override
