@@ -134,7 +134,7 @@ class EffectCommandsTest {
     createAmbiguousJob();
 
     assertThat(change("resolve --all --not-applied --dry-run").err())
-        .contains("charged or paid twice");
+        .contains("Warning: A customer can be charged or paid twice.");
     assertThat(change("resolve --all --rejected declined --dry-run").err())
         .contains("as for a real rejection");
     assertThat(change("cancel --all --dry-run").err()).contains("may never be charged");

@@ -85,8 +85,10 @@ enum Action {
    * sends any, its button says so.
    */
   Plan plan(String name, Preview preview, Html details) {
-    return Plan.dangerous(name, warning.text(preview), details)
-        .sending(preview, this == RESCHEDULE ? " at the new time" : "");
+    Plan plan =
+        Plan.dangerous(name, warning.text(preview), details)
+            .sending(preview, this == RESCHEDULE ? " at the new time" : "");
+    return warning.headline(preview).map(plan::beginningWith).orElse(plan);
   }
 
   /** Returns why the action would change nothing for a job. */

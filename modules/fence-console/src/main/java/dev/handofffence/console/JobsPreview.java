@@ -29,13 +29,21 @@ record JobsPreview(PageContext context, CommandResult dryRun) {
     return Html.of(
         "<h2>{}</h2>{}{}{}{}{}{}{}",
         Labels.count(dryRun.changed(), "job would change", "jobs would change"),
-        dryRun.preview().consequences().entrySet().stream().map(JobsPreview::consequence).toList(),
+        consequences(),
         safeRetries(shown),
         plannedLookups(shown),
         Labels.providerKeys(dryRun.preview().providerKeys()),
         all.size() > MAX_ROWS ? groups() : Html.EMPTY,
         table(shown),
         BulkActionPage.refused(dryRun));
+  }
+
+  /** If all jobs are simply sent, the warning and the button already say so. */
+  private List<Html> consequences() {
+    Map<Consequence, Long> groups = dryRun.preview().consequences();
+    return groups.size() == 1 && groups.containsKey(Consequence.SENT)
+        ? List.of()
+        : groups.entrySet().stream().map(JobsPreview::consequence).toList();
   }
 
   private static Html consequence(Map.Entry<Consequence, Long> group) {

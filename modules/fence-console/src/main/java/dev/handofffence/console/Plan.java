@@ -40,9 +40,13 @@ record Plan(
     if (preview.sent() == 0) {
       return this;
     }
-    Html warning =
-        Html.of("<strong>{}{}.</strong> {}", preview.sendingSummary().orElseThrow(), when, danger);
-    return new Plan(
-        name, preview.sendingLabel().orElseThrow() + when, Optional.of(warning), details, pinned);
+    return new Plan(name, preview.sendingLabel().orElseThrow() + when, danger, details, pinned)
+        .beginningWith(preview.sendingSummary().orElseThrow() + when + ".");
+  }
+
+  /** Returns a copy whose warning has this sentence as its headline. */
+  Plan beginningWith(String headline) {
+    Html warning = Html.of("<strong>{}</strong> {}", headline, danger);
+    return new Plan(name, button, Optional.of(warning), details, pinned);
   }
 }
