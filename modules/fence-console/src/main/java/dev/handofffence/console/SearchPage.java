@@ -3,17 +3,12 @@ package dev.handofffence.console;
 import dev.handofffence.Effect;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
-import dev.handofffence.WorkState;
 import dev.handofffence.operator.DisplayStatus;
-import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.SearchResult;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkView;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -31,19 +26,10 @@ final class SearchPage {
   private static final String SHOW_MORE_PARAMETER = "more";
   private static final String CURSOR_PARAMETER = "before";
 
-  private static final List<String> COLUMNS =
-      List.of("Key", "Job type", "State", "Effect", "Details", "Attempt", "Changed");
-
   private final PageContext context;
   private final SearchCriteria criteria;
   private final int limit;
   private final boolean showsScopes;
-
-  /**
-   * Caches the reason why flow control delays a job. The map key consists of the contract name and
-   * the scope, because the reason is the same for all jobs of one contract in one scope.
-   */
-  private final Map<List<String>, Optional<FlowWait>> waits = new HashMap<>();
 
   SearchPage(PageContext context) {
     this.context = context;
@@ -219,18 +205,12 @@ final class SearchPage {
                   ? " Labels were not searched, because you may not read payloads."
                   : ""));
     }
-    Map<UUID, String> descriptions = context.descriptions(matches);
     boolean canOperate = context.canOperate();
     return Html.of(
         "<p>{}{}</p>{}{}{}",
         matchSummary(matches.size(), isWhole),
         canOperate ? Html.of(". <a href=\"#actions\">Go to bulk actions</a>") : ".",
-        Layout.table(
-            "Jobs",
-            COLUMNS,
-            matches.stream()
-                .map(work -> row(work, Optional.ofNullable(descriptions.get(work.workId()))))
-                .toList()),
+        new JobsTable(context, matches, showsScopes).render(),
         Labels.providerKeys(matches.stream().map(WorkView::providerKey).toList()),
         canOperate ? new BulkActionPage(context).form(filter) : Html.EMPTY);
   }
@@ -250,54 +230,5 @@ final class SearchPage {
         DEFAULT_LIMIT,
         showAllUrl,
         MAX_LIMIT);
-  }
-
-  private Html details(WorkView work) {
-    if (work.hasFailingCall() && work.state().isTerminal()) {
-      return Html.of(
-          "{} {}{}",
-          Labels.outcomeCode(work),
-          Labels.badge("urgent", "callback failing"),
-          work.isReversed() ? why(work, Optional.empty()) : Html.EMPTY);
-    } else if (work.status() == DisplayStatus.SUCCEEDED && work.effect() == Effect.YES) {
-      return Html.EMPTY;
-    }
-    if (work.status() == DisplayStatus.RUNNING) {
-      return context
-          .operator()
-          .details(work)
-          .runningAttempt()
-          .map(Labels::running)
-          .orElse(Html.EMPTY);
-    }
-    Optional<FlowWait> wait =
-        work.state() == WorkState.READY
-            ? waits.computeIfAbsent(
-                List.of(work.contract(), work.scope()),
-                key -> context.operator().flow().waiting(work))
-            : Optional.empty();
-    return Html.of("{}{}{}", Labels.outcomeCode(work), why(work, wait), Labels.lastLookup(work));
-  }
-
-  private static Html why(WorkView work, Optional<FlowWait> wait) {
-    return Html.of("<span class=\"why\">{}</span>", Labels.situation(work, wait));
-  }
-
-  private List<Object> row(WorkView work, Optional<String> description) {
-    return List.of(
-        Html.of(
-            "<div class=\"job\">{}<div>{}{}</div></div>",
-            context.canOperate() ? BulkActionPage.checkbox(work) : Html.EMPTY,
-            context.link(work),
-            Labels.scope(work.scope(), showsScopes)),
-        work.contract(),
-        Labels.status(work),
-        Labels.effect(work.effect()),
-        Html.of(
-            "{}{}",
-            description.map(text -> Html.of("<span class=\"description\">{}</span>", text)),
-            details(work)),
-        Labels.lastAttempt(work),
-        Labels.timestamp(work.changedAt()));
   }
 }

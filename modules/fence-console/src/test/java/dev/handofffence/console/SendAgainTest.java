@@ -51,6 +51,48 @@ class SendAgainTest {
   }
 
   @Test
+  void warning_beginsWithTheRiskOfPayingTwice_ifThereIsOne() {
+    String risk = "role=\"alert\"><strong>A customer can be charged or paid twice.";
+    payoutsThatWereNotFound(1);
+    console.failedJob("failed");
+    console.queue().enqueueAndCommit(CHARGE.request("canceled", ""));
+    console.queue().cancel(CHARGE, "canceled");
+
+    assertThat(preview("/work?contract=payout", "not_applied"))
+        .contains(risk)
+        .doesNotContain("Jobs that are sent");
+    assertThat(preview("/work?state=canceled", "retry")).contains(risk);
+    assertThat(preview("/work?state=failed", "retry"))
+        .contains("will be sent")
+        .doesNotContain("twice");
+
+    console.rotateEpoch();
+    Map<String, String> form =
+        ConsoleFixture.form(console.get("anna", "/store"), "method=\"post\"");
+    form.put("loss", "none");
+    assertThat(console.post("anna", "/failovers", form).body()).contains(risk);
+  }
+
+  @Test
+  void list_explainsACommonCauseOnce_andOtherCausesInTheirRows() {
+    payoutsThatWereNotFound(3);
+    for (String key : List.of("a1", "a2", "b1", "b2")) {
+      console.queue().enqueueAndCommit(CHARGE.request(key, "").orderingKey(key.substring(0, 1)));
+    }
+
+    String page = console.get("vera", "/work").body();
+
+    assertThat(page)
+        .containsOnlyOnce("no lookup has settled")
+        .containsOnlyOnce("Waiting for a free worker");
+    assertThat(page.lines().filter(line -> line.contains(">payout-")))
+        .hasSize(3)
+        .allMatch(
+            row -> row.contains("reconciliation_required") && !row.contains("Nothing was found"));
+    assertThat(page).containsPattern(">a2<.*Blocked by a1").containsPattern(">b2<.*Blocked by b1");
+  }
+
+  @Test
   void manualJob_isSentAgainOnlyByTheRetry() {
     console.run("order-1", "", WorkExit.ambiguous("timeout"));
 
@@ -130,6 +172,7 @@ class SendAgainTest {
   private String preview(String page, String action) {
     Map<String, String> form = ConsoleFixture.form(console.get("anna", page));
     form.putAll(Map.of("action", action, "includeRejected", "yes", "runAt", "2999-01-01T00:00"));
+    form.put("includeCanceled", "yes");
     return console.post("anna", page.replaceFirst("\\?.*", ""), form).body();
   }
 
