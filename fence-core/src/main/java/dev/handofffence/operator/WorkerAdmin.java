@@ -45,8 +45,8 @@ public interface WorkerAdmin {
    * @param audit the reason and actor to record
    * @return the process IDs of the sessions; empty if the worker has none
    * @throws dev.handofffence.FenceException {@link Problem#INVALID_REQUEST} if the worker has
-   *     neither stopped nor {@linkplain WorkerView#isLost been lost}, or if the role may not end
-   *     the sessions. The message then has the statement for a database administrator
+   *     neither stopped nor {@linkplain WorkerView.State#LOST been lost}, or if the role may not
+   *     end the sessions. The message then has the statement for a database administrator
    */
   List<Integer> disconnect(UUID workerId, AuditInfo audit);
 }

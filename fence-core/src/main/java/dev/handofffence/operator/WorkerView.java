@@ -47,13 +47,32 @@ public interface WorkerView {
    */
   List<Integer> sessions();
 
-  /**
-   * {@return whether the worker has stopped sending heartbeats without shutting down} The threshold
-   * is four heartbeat intervals or one minute, whichever is longer.
-   */
-  default boolean isLost() {
-    return stoppedAt().isEmpty()
-        && sinceHeartbeat().compareTo(heartbeatInterval().multipliedBy(4)) > 0
-        && sinceHeartbeat().toMinutes() > 0;
+  /** {@return the worker's state} */
+  default State state() {
+    if (stoppedAt().isPresent()) {
+      return State.STOPPED;
+    } else if (sinceHeartbeat().compareTo(heartbeatInterval().multipliedBy(4)) > 0
+        && sinceHeartbeat().toMinutes() > 0) {
+      return State.LOST;
+    }
+    return drainRequestedAt().isPresent() ? State.DRAINING : State.RUNNING;
+  }
+
+  /** What the store knows about a worker. */
+  @Provisional
+  enum State {
+    /** It sends heartbeats, and may claim jobs. */
+    RUNNING,
+    /** It sends heartbeats, but an operator has drained it. */
+    DRAINING,
+    /** It has sent no heartbeat for four intervals or one minute, whichever is longer. */
+    LOST,
+    /** It has shut down gracefully. */
+    STOPPED;
+
+    /** {@return whether the worker is running or draining} */
+    public boolean isLive() {
+      return this == RUNNING || this == DRAINING;
+    }
   }
 }

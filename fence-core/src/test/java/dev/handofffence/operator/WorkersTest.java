@@ -34,6 +34,7 @@ class WorkersTest {
       WorkerView listed = fixture.operator().workers().list().get(0);
       assertThat(listed.epoch()).isEqualTo(fixture.store.epoch());
       assertThat(listed.drainRequestedAt()).isEmpty();
+      assertThat(listed.state()).isEqualTo(WorkerView.State.RUNNING);
       assertThat(listed.sinceHeartbeat()).isLessThan(Duration.ofMinutes(1));
 
       assertThat(
@@ -55,12 +56,16 @@ class WorkersTest {
                   .resume(listed.workerId(), AuditInfo.reason("test")))
           .isTrue();
       assertThat(fixture.operator().workers().list().get(0).drainRequestedAt()).isPresent();
+      assertThat(fixture.operator().workers().list().get(0).state())
+          .isEqualTo(WorkerView.State.DRAINING);
 
       assertThat(fixture.operator().workers().resume(listed.workerId(), AuditInfo.reason("test")))
           .isTrue();
       await(running, State.HEALTHY);
     }
     assertThat(fixture.operator().workers().list().get(0).stoppedAt()).isPresent();
+    assertThat(fixture.operator().workers().list().get(0).state())
+        .isEqualTo(WorkerView.State.STOPPED);
   }
 
   @Test

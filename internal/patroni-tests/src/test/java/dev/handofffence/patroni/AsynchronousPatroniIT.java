@@ -158,7 +158,9 @@ class AsynchronousPatroniIT extends Events {
   }
 
   private List<WorkerView> lostWorkers() {
-    return shop.operator.workers().list().stream().filter(WorkerView::isLost).toList();
+    return shop.operator.workers().list().stream()
+        .filter(worker -> worker.state() == WorkerView.State.LOST)
+        .toList();
   }
 
   private void freezeDuringARequest(Process worker, IntPredicate isWanted) throws IOException {

@@ -8,6 +8,7 @@ import dev.handofffence.operator.ForeignOperation;
 import dev.handofffence.operator.PauseView;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkCount;
+import dev.handofffence.operator.WorkerView.State;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -226,8 +227,7 @@ final class NeedsAttentionPage {
   private void addWorkers() {
     List<List<Object>> rows =
         context.operator().workers().list().stream()
-            .filter(worker -> worker.stoppedAt().isEmpty())
-            .filter(worker -> worker.isLost() || worker.drainRequestedAt().isPresent())
+            .filter(worker -> worker.state() == State.LOST || worker.state() == State.DRAINING)
             .map(
                 worker ->
                     List.<Object>of(

@@ -5,7 +5,7 @@ import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkStatistics;
-import dev.handofffence.operator.WorkerView;
+import dev.handofffence.operator.WorkerView.State;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -48,13 +48,9 @@ final class OverviewAlerts {
           "Review the failover");
     }
     if (statistics.backlog() > 0
-        && operator.workers().list().stream().noneMatch(OverviewAlerts::isActive)) {
+        && operator.workers().list().stream().noneMatch(each -> each.state() == State.RUNNING)) {
       add("bad", "Jobs are waiting, but no worker is active.", "/workers", "Show workers");
     }
-  }
-
-  private static boolean isActive(WorkerView worker) {
-    return !worker.isLost() && worker.stoppedAt().isEmpty() && worker.drainRequestedAt().isEmpty();
   }
 
   private void addOpenCircuits() {

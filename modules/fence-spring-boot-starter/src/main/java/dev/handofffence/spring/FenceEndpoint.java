@@ -47,7 +47,7 @@ final class FenceEndpoint {
       overview.put(
           "workers",
           operator.workers().list().stream()
-              .filter(FenceEndpoint::isAlive)
+              .filter(each -> each.state().isLive())
               .map(FenceEndpoint::describe)
               .toList());
     }
@@ -62,10 +62,6 @@ final class FenceEndpoint {
 
   private static boolean isRetrying(WorkCount count) {
     return count.state() == WorkState.READY && count.code().isPresent();
-  }
-
-  private static boolean isAlive(WorkerView each) {
-    return each.stoppedAt().isEmpty() && !each.isLost();
   }
 
   private static List<Map<String, Object>> summarize(
@@ -88,7 +84,7 @@ final class FenceEndpoint {
     details.put("id", worker.workerId().toString());
     details.put("name", worker.displayName());
     details.put("startedAt", worker.startedAt().toString());
-    details.put("draining", worker.drainRequestedAt().isPresent());
+    details.put("draining", worker.state() == WorkerView.State.DRAINING);
     return details;
   }
 }
