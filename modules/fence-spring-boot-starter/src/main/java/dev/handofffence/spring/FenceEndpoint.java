@@ -17,7 +17,8 @@ import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 
 /**
  * The Actuator endpoint that lists the active workers and counts overdue, retrying and suspended
- * jobs. Here, overdue means ready and due for longer than {@link #OVERDUE_AFTER}.
+ * jobs. A group of ready jobs is overdue if its oldest has been due for longer than {@link
+ * #OVERDUE_AFTER}. Its size is called {@code due}, because the others may be new.
  */
 @Endpoint(id = "fence")
 final class FenceEndpoint {
@@ -41,9 +42,10 @@ final class FenceEndpoint {
     }
     if (operator != null) {
       List<WorkCount> counts = operator.counts();
-      overview.put("overdue", summarize(counts, FenceEndpoint::isOverdue));
-      overview.put("retrying", summarize(counts, FenceEndpoint::isRetrying));
-      overview.put("suspended", summarize(counts, each -> each.state() == WorkState.SUSPENDED));
+      overview.put("overdue", summarize(counts, FenceEndpoint::isOverdue, "due"));
+      overview.put("retrying", summarize(counts, FenceEndpoint::isRetrying, "count"));
+      overview.put(
+          "suspended", summarize(counts, each -> each.state() == WorkState.SUSPENDED, "count"));
       overview.put(
           "workers",
           operator.workers().list().stream()
@@ -65,16 +67,16 @@ final class FenceEndpoint {
   }
 
   private static List<Map<String, Object>> summarize(
-      List<WorkCount> counts, Predicate<WorkCount> filter) {
-    return counts.stream().filter(filter).map(FenceEndpoint::describe).toList();
+      List<WorkCount> counts, Predicate<WorkCount> filter, String sizeName) {
+    return counts.stream().filter(filter).map(each -> describe(each, sizeName)).toList();
   }
 
-  private static Map<String, Object> describe(WorkCount count) {
+  private static Map<String, Object> describe(WorkCount count, String sizeName) {
     Map<String, Object> details = new LinkedHashMap<>();
     details.put("contract", count.contract());
     count.code().ifPresent(code -> details.put("code", code));
     details.put("effect", count.effect().name());
-    details.put("count", count.count());
+    details.put(sizeName, count.count());
     details.put("oldest", count.age().toString());
     return details;
   }

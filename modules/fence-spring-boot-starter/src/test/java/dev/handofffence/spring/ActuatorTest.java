@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkQueue;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkerAdmin;
@@ -140,6 +143,27 @@ class ActuatorTest {
           .containsEntry("fence_worker_draining", 1.0);
     } finally {
       workers.resume(worker, AuditInfo.reason("test"));
+    }
+  }
+
+  @Test
+  void groupWithOneOverdueJob_isCountedAsDue() {
+    var mail = WorkContract.of("mail", String.class, Void.class, ProviderSafety.IDEMPOTENT);
+    WorkQueue queue = application.getBean(WorkQueue.class);
+    UUID old = queue.enqueueAndCommit(mail.request("old", "")).workId();
+    queue.enqueueAndCommit(mail.request("new", ""));
+    DATABASE.execute(
+        "UPDATE durable.dispatch SET due_at = now() - interval '1 hour' WHERE work_id = '"
+            + old
+            + "'");
+
+    try {
+      assertThat(json("fence").at("/overdue").toString())
+          .contains("\"due\":2")
+          .doesNotContain("count");
+    } finally {
+      queue.cancel(mail, "old");
+      queue.cancel(mail, "new");
     }
   }
 
