@@ -61,6 +61,24 @@ public class FenceLibrary extends Library {
     }
   }
 
+  /** The job of the demo's first payment. A short lease also shortens the wait for its lookup. */
+  public static final class ShortLease extends FenceLibrary {
+
+    public ShortLease(Shop shop) {
+      super(shop, "charge-card", Evidence.notFound());
+    }
+
+    @Override
+    Duration lease() {
+      return LEASE.multipliedBy(3).dividedBy(8);
+    }
+
+    @Override
+    protected Set<Style> styles() {
+      return EnumSet.of(Style.LOOKUP);
+    }
+  }
+
   private static final String PAYMENT_HEADER = "payment";
 
   private final WorkQueue queue;
@@ -91,10 +109,14 @@ public class FenceLibrary extends Library {
     };
   }
 
-  private static WorkContract<Integer, String> contractOf(String name, ProviderSafety safety) {
+  Duration lease() {
+    return LEASE;
+  }
+
+  private WorkContract<Integer, String> contractOf(String name, ProviderSafety safety) {
     var contract =
         WorkContract.of(name, Integer.class, String.class, safety)
-            .leaseDuration(LEASE)
+            .leaseDuration(lease())
             .sendTimeLimit(SEND_LIMIT);
     // The scenarios run side by side, and the faults of some must not open the circuit for the
     // others.

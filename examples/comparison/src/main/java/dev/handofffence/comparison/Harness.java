@@ -112,8 +112,20 @@ final class Harness implements AutoCloseable {
         database.copyToStandby();
       }
       workers.start(load.processes());
-      progress.begin("running " + others.size() + " payments");
+      progress.begin(
+          "running "
+              + perStrategy(others)
+              + " of the "
+              + perStrategy(all)
+              + " payments per strategy");
       feed(others, this::enqueue, load, workers, each -> each.injector.isResumedAttemptFinished());
+      List<TrackedPayment> failed =
+          others.stream().filter(each -> each.payment.scenario().fault().failsRequest()).toList();
+      if (!failed.isEmpty()) {
+        progress.begin(
+            "retrying or looking up the " + perStrategy(failed) + " whose requests failed");
+        awaitEach(failed, workers, tracked -> !database.maySend(tracked.payment));
+      }
       // A job that only looks up its charge can continue on the next worker.
       awaitEach(others, workers, tracked -> !database.maySend(tracked.payment));
       others.forEach(tracked -> tracked.isListingHeld = false);
@@ -121,7 +133,7 @@ final class Harness implements AutoCloseable {
         awaitEach(others, workers, this::hasFinalStatus);
         workers.shutDown();
       } else {
-        progress.begin("running " + blocked.size() + " more payments up to their faults");
+        progress.begin("running the other " + perStrategy(blocked) + " up to their faults");
         // One library at a time, so that an attempt with a fixed timeout need not wait for slow
         // polls.
         for (List<TrackedPayment> payments : blockedByLibrary) {
@@ -150,9 +162,9 @@ final class Harness implements AutoCloseable {
     }
     progress.begin(
         (fault == Fault.KILL ? "killing" : "freezing")
-            + " the workers with "
-            + blocked.size()
-            + " payments in flight");
+            + " the workers with these "
+            + perStrategy(blocked)
+            + " in flight");
     if (blocked.stream()
         .anyMatch(
             tracked ->
@@ -191,12 +203,17 @@ final class Harness implements AutoCloseable {
     }
   }
 
-  private TrackedPayment newPayment(Strategy strategy, Scenario scenario) {
+  /** Returns workers for a few payments. They have not been started. */
+  WorkerProcesses newWorkers(List<Class<? extends Library>> libraries) {
+    return new WorkerProcesses(database, provider.url(), SPARE_THREADS, libraries);
+  }
+
+  TrackedPayment newPayment(Strategy strategy, Scenario scenario) {
     Payment payment = new Payment(++lastId, strategy.library(), strategy.style(), scenario);
     return provider.track(payment, this::applyChange);
   }
 
-  private void enqueue(TrackedPayment tracked) {
+  void enqueue(TrackedPayment tracked) {
     database.enqueue(tracked.payment);
   }
 
@@ -204,11 +221,11 @@ final class Harness implements AutoCloseable {
     database.applyChange(tracked.payment, () -> tracked.isRevoked = true);
   }
 
-  private boolean hasFinalStatus(TrackedPayment tracked) {
+  boolean hasFinalStatus(TrackedPayment tracked) {
     return database.finalStatus(tracked.payment).isPresent();
   }
 
-  private Result result(TrackedPayment tracked) {
+  Result result(TrackedPayment tracked) {
     Status status = database.finalStatus(tracked.payment).orElseThrow();
     return new Result(
         tracked.payment, tracked.charges(), tracked.isChargedLate, status, tracked.decision);
@@ -226,7 +243,7 @@ final class Harness implements AutoCloseable {
       Predicate<TrackedPayment> isDone) {
     List<TrackedPayment> inFlight = new ArrayList<>();
     for (int started = 0; started < payments.size() || !inFlight.isEmpty(); ) {
-      progress.count(started - inFlight.size(), payments.size());
+      count(started - inFlight.size(), payments);
       if (started < payments.size() && inFlight.size() < load.inFlight()) {
         TrackedPayment next = payments.get(started++);
         start.accept(next);
@@ -237,13 +254,26 @@ final class Harness implements AutoCloseable {
     }
   }
 
-  private void awaitEach(
+  void awaitEach(
       List<TrackedPayment> payments, WorkerProcesses workers, Predicate<TrackedPayment> isDone) {
     for (int done = 0; done < payments.size(); done++) {
       TrackedPayment tracked = payments.get(done);
-      progress.count(done, payments.size());
+      count(done, payments);
       await(tracked, workers, Duration.ofMillis(100), () -> isDone.test(tracked));
     }
+  }
+
+  private void count(int done, List<TrackedPayment> payments) {
+    int total = perStrategy(payments);
+    progress.count(done * total / payments.size(), total);
+  }
+
+  /** Counts payments as the tables do: a scenario counts once, however many strategies run it. */
+  private static int perStrategy(List<TrackedPayment> payments) {
+    return (int)
+        payments.stream()
+            .filter(each -> each.payment.strategy().equals(payments.get(0).payment.strategy()))
+            .count();
   }
 
   private void await(

@@ -51,14 +51,17 @@ public final class Main {
     try (Progress progress =
             new Progress(step -> System.out.println("   ... " + step), Duration.ofSeconds(10));
         Harness harness = new Harness(server, Quickstart.LIBRARIES, progress)) {
-      Quickstart quickstart = new Quickstart(harness, System.out::println);
-      quickstart.showOutcomes();
-      quickstart.showFaults();
+      new FirstPayments(harness, System.out::println).show();
+      new Quickstart(harness, System.out::println).showFaults();
       if (Boolean.getBoolean("console")) {
         try (ConsoleServer console = serveConsole(harness)) {
           System.out.println("\nConsole: " + jobsPage(console) + "\nPress Enter to exit.");
           System.in.read();
         }
+      } else {
+        System.out.println(
+            "\nTo run the demo again and resolve those payments in the web console:");
+        System.out.println("   mvn -q -Pquickstart -Dconsole");
       }
     }
   }

@@ -1,6 +1,8 @@
 package dev.handofffence.comparison;
 
 import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -14,11 +16,17 @@ final class Progress implements AutoCloseable {
   private final Duration interval;
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
 
+  private final Set<String> reportedCounts = new HashSet<>();
+
   private @Nullable String step;
-  private String detail = "";
+  private int done;
+  private int total;
   private long reportedAt;
 
-  /** Creates an instance that is never silent for much longer than the interval during a step. */
+  /**
+   * Creates an instance that reports a count at most once per interval, and never the same one
+   * twice.
+   */
   Progress(Consumer<String> out, Duration interval) {
     this.out = out;
     this.interval = interval;
@@ -28,14 +36,16 @@ final class Progress implements AutoCloseable {
 
   /** Starts a step, whose description continues the word "while". */
   synchronized void begin(String description) {
+
     step = description;
-    detail = "";
+    count(0, 0);
     report(description);
   }
 
-  /** Records how many of the step's payments are done. */
+  /** Records how many of each strategy's payments in this step are done. */
   synchronized void count(int done, int total) {
-    detail = " (" + done + " of " + total + " done)";
+    this.done = done;
+    this.total = total;
   }
 
   synchronized void end() {
@@ -44,12 +54,15 @@ final class Progress implements AutoCloseable {
 
   /** Returns the current step and its count. */
   synchronized String describe() {
-    return step + detail;
+    return step + (total == 0 ? "" : " (" + done + " of " + total + " done)");
   }
 
   private synchronized void remind() {
-    if (step != null && System.nanoTime() - reportedAt >= interval.toNanos()) {
-      report("still " + describe());
+    if (step != null && done > 0 && System.nanoTime() - reportedAt >= interval.toNanos()) {
+      String line = done + " of " + total + " done";
+      if (reportedCounts.add(line)) {
+        report(line);
+      }
     }
   }
 
