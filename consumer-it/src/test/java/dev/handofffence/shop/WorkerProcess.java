@@ -74,7 +74,7 @@ final class WorkerProcess implements AutoCloseable {
    * Returns a class path for a child JVM. It includes this JVM's module path, because the tests may
    * run as a module.
    */
-  static String classPath() {
+  private static String classPath() {
     return Stream.of(
             folderOf("/" + WorkerProcess.class.getName().replace('.', '/') + ".class"),
             folderOf("/db/migration/V1__shop.sql"),

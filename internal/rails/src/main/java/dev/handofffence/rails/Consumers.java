@@ -17,19 +17,9 @@ final class Consumers {
   static final List<String> MODULES =
       List.of("fence-codegen", "fence-core", "fence-test", Published.BOM);
 
-  private static final String TEST_DIRECTORY = "src/test/java/dev/handofffence/shop/";
-
-  /**
-   * The tests to delete from each copy of the {@code consumer-it} sample application, because they
-   * need the project's {@code docs} or {@code db} directory.
-   */
-  private static final List<String> REPOSITORY_TESTS =
-      List.of(
-          "GettingStartedPage",
-          "GettingStartedRail",
-          "GettingStartedTest",
-          "HandoffGuideTest",
-          "LiquibaseTest");
+  /** Is deleted from each copy of {@code consumer-it}, because it reads {@code db/migrations}. */
+  private static final String REPOSITORY_TEST =
+      "src/test/java/dev/handofffence/shop/LiquibaseTest.java";
 
   private final RailRun run;
   private final Image image;
@@ -66,9 +56,7 @@ final class Consumers {
     Path project = run.path(name.replaceAll("\\W+", "-"));
     Folders.copy(application.resolve("src"), project.resolve("src"));
     Folders.copy(templates.resolve("application"), project);
-    for (String test : REPOSITORY_TESTS) {
-      Files.delete(project.resolve(TEST_DIRECTORY + test + ".java"));
-    }
+    Files.delete(project.resolve(REPOSITORY_TEST));
     if (!modular) {
       Files.delete(project.resolve("src/main/java/module-info.java"));
     }

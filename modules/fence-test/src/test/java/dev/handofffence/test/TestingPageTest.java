@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Checks that the snippets in docs/guides/testing.md come from this module's tests. The page's
- * complete test belongs to the tutorial, which consumer-it runs.
+ * complete test belongs to the tutorial, which the module tutorial-tests runs.
  */
 final class TestingPageTest {
 

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 /** Executes a tutorial: writes its files, runs its commands and checks their output. */
 final class GettingStartedPage {
 
-  private static final Path PAGES = Path.of("../docs");
+  private static final Path PAGES = Path.of("../../docs");
 
   private static final Pattern BLOCK =
       Pattern.compile("^```(\\w+) ?([^\n]*)\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
