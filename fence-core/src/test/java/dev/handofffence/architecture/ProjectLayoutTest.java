@@ -2,6 +2,8 @@ package dev.handofffence.architecture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.testing.SourceFiles;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import javax.xml.parsers.DocumentBuilderFactory;
 import javax.xml.xpath.XPathFactory;
@@ -55,6 +57,33 @@ class ProjectLayoutTest {
             + "//execution[goals/goal='generate' and not(phase)]");
     assertHas(
         "fence-generated/src/codegen/jooq.xml", "//property[value='filesystem:../db/migrations']");
+  }
+
+  @Test
+  void modulesThatImportFlyway_declareIt() throws Exception {
+    for (Path source : SourceFiles.in(REPOSITORY, ".java")) {
+      if (Files.readString(source).contains("\nimport org.flywaydb.core.")) {
+        Path module = source;
+        while (!Files.exists(module.resolve("pom.xml"))) {
+          module = module.resolve("..").normalize();
+        }
+        assertHas(
+            REPOSITORY.relativize(module) + "/pom.xml",
+            "/project/dependencies/dependency[artifactId='flyway-core']");
+      }
+    }
+  }
+
+  /** The profile recognizes the directory by a file, so renaming that would turn it off. */
+  @Test
+  void example_generatesItsTypesInItsOwnDirectory() throws Exception {
+    String file = "src/main/java/dev/handofffence/shop/Shop.java";
+
+    assertThat(REPOSITORY.resolve("consumer-it").resolve(file)).exists();
+    assertHas(
+        "consumer-it/pom.xml",
+        "//profile[.//exists='${user.dir}/%s' and .//types.phase='generate-sources']"
+            .formatted(file));
   }
 
   /** jOOQ changes the case of names in the default locale, and a Turkish capital i has a dot. */
