@@ -241,7 +241,8 @@ class MigratedDatabaseTest {
       System.setProperty("FENCE_CODEGEN_URL", server.jdbcUrl("postgres", "postgres"));
 
       assertThat(generateWith(failure))
-          .hasMessageContaining(server.dataDirectory().toString().replace('\\', '/'));
+          .hasMessageContaining(server.dataDirectory().toString().replace('\\', '/'))
+          .hasMessageNotContaining("flyway.locations");
 
       assertThat(
               DSL.using(server.dataSource("postgres", "postgres"), SQLDialect.POSTGRES)
@@ -337,6 +338,67 @@ class MigratedDatabaseTest {
 
     assertThatThrownBy(this::generate)
         .hasMessageContainingAll("V2__Backfill.java", "filesystem:src/main/resources/db/migration");
+  }
+
+  @Test
+  @Tag("slow")
+  void uncompiledMigrationInItsOwnPackage_isSkippedByTheRemedy() throws Exception {
+    write("src/main/java/shop/migrations/V2__Backfill.java", "");
+    settings.put("flyway.locations", "classpath:db/migration,classpath:shop/migrations");
+
+    Throwable refusal = catchThrowable(this::generate);
+    settings.put(
+        "flyway.locations", refusal.toString().replaceAll(".*flyway.locations to |\\.$", ""));
+    generate();
+
+    assertThat(refusal).hasMessageContaining("mvn compile");
+    assertThat(generatedFileNames("tables")).contains("Orders.java");
+  }
+
+  @Test
+  void onlyUncompiledMigrations_cannotBeSkipped() throws IOException {
+    write("src/main/java/shop/migrations/V1__Shop.java", "");
+    settings.put("flyway.locations", "shop/migrations");
+
+    assertThatThrownBy(this::generate)
+        .hasMessageContaining("V1__Shop.java")
+        .hasMessageNotContaining("skip");
+  }
+
+  @Test
+  @Tag("slow")
+  void migrationsElsewhere_areFoundWithTheRemedy() throws Exception {
+    Files.move(migrations, Files.createDirectory(module.resolve("db")).resolve("migrations"));
+
+    Throwable refusal = catchThrowable(this::generate);
+    Matcher remedy =
+        Pattern.compile("<key>(.*)</key><value>(.*)</value>").matcher(refusal.toString());
+    assertThat(remedy.find()).as("%s", refusal).isTrue();
+    settings.put(remedy.group(1), remedy.group(2));
+    generate();
+
+    assertThat(generatedFileNames("tables")).contains("Orders.java");
+  }
+
+  @Test
+  @Tag("slow")
+  void missingPlaceholder_isRefusedWithTheRemedy() {
+    settings.clear();
+
+    assertThatThrownBy(this::generate)
+        .hasMessageContainingAll("${owner}", "<database>", "flyway.placeholders.");
+  }
+
+  @Test
+  @Tag("slow")
+  void migration_canCreateALogicalReplicationSlot() throws Exception {
+    Files.writeString(
+        migrations.resolve("V2__slot.sql"),
+        "SELECT pg_create_logical_replication_slot('changes', 'pgoutput')");
+
+    generate();
+
+    assertThat(generatedFileNames("tables")).contains("Orders.java");
   }
 
   @Test
