@@ -3,6 +3,8 @@ package dev.handofffence.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.WorkQueue;
+import dev.handofffence.testing.SourceFiles;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -27,6 +29,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
+import org.jooq.codegen.GenerationTool;
+import org.jooq.meta.jaxb.Property;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -44,6 +48,7 @@ import org.springframework.security.config.annotation.web.configuration.EnableWe
 import org.springframework.security.oauth2.jwt.Jwt;
 import org.springframework.security.oauth2.jwt.JwtDecoder;
 import org.springframework.security.web.SecurityFilterChain;
+import org.springframework.test.annotation.DirtiesContext;
 
 /**
  * Runs the tutorial application from docs/integrations/spring.md, and the example beans from
@@ -60,16 +65,39 @@ class SpringPageTest {
   private static final Pattern CODE_BLOCK =
       Pattern.compile("^```\\w+ (\\S+)\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
 
-  /** Is added to the tutorial's own tests. */
-  private static final String DELETED_ORDER =
+  /** Are added to the tutorial's own tests. */
+  private static final String MORE_TESTS =
       """
       @Test
       void deletedOrder_isNotCharged() {
         orders.create("4711", 1999);
-        db.execute("delete from orders");
+        db.deleteFrom(ORDERS).execute();
         worker.runDue();
         assertThat(queue.find(Shop.CHARGE, "4711").orElseThrow().code()).contains("denied");
       }
+
+      @Test
+      void operator_usesTheSameDatabase(@Autowired dev.handofffence.operator.WorkOperator operator) {
+        orders.create("4711", 1999);
+        assertThat(operator.list(dev.handofffence.operator.WorkFilter.all(), 10)).hasSize(1);
+      }
+      """;
+
+  /** None of these servers and logins exists, so a test that uses one fails. */
+  private static final String DEVELOPMENT_SETTINGS =
+      """
+      --spring.datasource.hikari.jdbc-url=jdbc:postgresql://localhost:1/webshop
+      --spring.flyway.url=jdbc:postgresql://localhost:1/webshop
+      --spring.flyway.user=webshop_owner
+      --spring.liquibase.enabled=true
+      --spring.liquibase.url=jdbc:postgresql://localhost:1/webshop
+      --spring.liquibase.change-log=classpath:changelog.sql
+      --spring.flyway.baseline-on-migrate=true
+      --spring.flyway.baseline-version=0
+      --fence.role-url=jdbc:postgresql://localhost:1/webshop
+      --fence.owner.username=webshop_owner
+      --fence.operator.username=webshop_operator
+      --fence.operator.password=secret
       """;
 
   private static final Pattern HIDDEN_FIELD =
@@ -77,11 +105,66 @@ class SpringPageTest {
 
   @Test
   @Tag("slow")
-  void tutorial_chargesACard(@TempDir Path folder) throws Exception {
-    assertThat(extractFiles("integrations/spring.md", folder)).isEqualTo(5);
-    Path classes = Files.createDirectory(folder.resolve("classes"));
-    compile(classes, folder.resolve("src/main/java/shop/Shop.java"));
+  void tutorial_chargesACardAndPassesItsTest(@TempDir Path folder) throws Exception {
+    assertThat(extractFiles("integrations/spring.md", folder)).isEqualTo(6);
+    Path classes = folder.resolve("src/main/resources");
+    generateTypes(folder);
+    extendTest(folder, classes);
+    compile(
+        classes,
+        Stream.of("src", "generated")
+            .flatMap(sources -> SourceFiles.in(folder.resolve(sources), ".java").stream())
+            .toArray(Path[]::new));
 
+    assertChargesACard(folder, classes);
+    assertPassesItsTest(classes);
+  }
+
+  /** Names the tutorial's migrations, because the class path also has unrelated ones. */
+  private static String migrations(Path folder) {
+    return "filesystem:"
+        + folder.toString().replace('\\', '/')
+        + "/src/main/resources/db/migration";
+  }
+
+  private static void generateTypes(Path folder) throws Exception {
+    String generator =
+        Files.readString(folder.resolve("pom.xml"))
+            .replaceAll("(?s).*(<generator>.*</generator>).*", "$1");
+    String xml = "<configuration>" + generator + "</configuration>";
+    var settings =
+        GenerationTool.load(new ByteArrayInputStream(xml.getBytes(StandardCharsets.UTF_8)));
+    var locations = new Property().withKey("flyway.locations").withValue(migrations(folder));
+    settings.getGenerator().getDatabase().withProperties(locations);
+    settings.getGenerator().getTarget().withDirectory("generated").withLocale("en");
+    GenerationTool.generate(settings.withBasedir(folder.toString()));
+  }
+
+  /**
+   * Gives the tutorial's test more cases, and every setting that could lead to another database.
+   */
+  private static void extendTest(Path folder, Path resources) throws IOException {
+    Files.writeString(resources.resolve("changelog.sql"), "CREATE TABLE notes (id integer)");
+    String settings =
+        Stream.concat(
+                Stream.of(
+                    new TestDatabase("missing")
+                        .settings("--spring.flyway.locations=" + migrations(folder))),
+                DEVELOPMENT_SETTINGS.lines())
+            .map(argument -> '"' + argument.substring("--".length()) + '"')
+            .collect(Collectors.joining(", "));
+    Path test = folder.resolve("src/test/java/shop/ShopTest.java");
+    Files.writeString(
+        test,
+        Files.readString(test)
+            .replaceFirst("}\\s*$", MORE_TESTS + "}")
+            .replace(
+                "@SpringBootTest",
+                "@TestPropertySource(properties = {%s}) @%s @SpringBootTest"
+                    .formatted(settings, DirtiesContext.class.getName())));
+  }
+
+  private static void assertChargesACard(Path folder, Path classes) throws Exception {
     PrintStream originalOut = System.out;
     ByteArrayOutputStream printed = new ByteArrayOutputStream();
     Thread thread = Thread.currentThread();
@@ -106,26 +189,7 @@ class SpringPageTest {
     }
   }
 
-  @Test
-  @Tag("slow")
-  void tutorialsTest_passes(@TempDir Path folder) throws Exception {
-    extractFiles("integrations/spring.md", folder);
-    Path classes = folder.resolve("src/main/resources");
-    Path test = folder.resolve("src/test/java/shop/ShopTest.java");
-    String settings =
-        Stream.of(TestDatabase.empty().settings("--spring.flyway.enabled=false"))
-            .map(argument -> argument.substring("--".length()))
-            .collect(Collectors.joining("\", \""));
-    Files.writeString(
-        test,
-        Files.readString(test)
-            .replace("spring.datasource.url=jdbc:postgresql://localhost/webshop_test", settings)
-            .replaceFirst("}\\s*$", DELETED_ORDER + "}")
-            .replace(
-                "@SpringBootTest",
-                "@org.springframework.test.annotation.DirtiesContext @SpringBootTest"));
-    compile(classes, folder.resolve("src/main/java/shop/Shop.java"), test);
-
+  private static void assertPassesItsTest(Path classes) throws Exception {
     var results = new SummaryGeneratingListener();
     Thread thread = Thread.currentThread();
     ClassLoader originalLoader = thread.getContextClassLoader();
@@ -140,7 +204,7 @@ class SpringPageTest {
     assertThat(results.getSummary().getFailures())
         .extracting(each -> each.getException())
         .isEmpty();
-    assertThat(results.getSummary().getTestsSucceededCount()).isEqualTo(3);
+    assertThat(results.getSummary().getTestsSucceededCount()).isEqualTo(4);
   }
 
   @Test
@@ -286,10 +350,6 @@ class SpringPageTest {
     assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments)).isZero();
   }
 
-  /**
-   * Starts the tutorial application. Flyway is disabled because the test class path contains
-   * unrelated migrations.
-   */
   private static ConfigurableApplicationContext start(Path folder, ClassLoader loader)
       throws ReflectiveOperationException {
     Class<?> shop = loader.loadClass("shop.Shop");
@@ -299,7 +359,10 @@ class SpringPageTest {
         database.settings(
             "--spring.config.location="
                 + folder.resolve("src/main/resources/application.yml").toUri(),
-            "--spring.flyway.enabled=false",
+            "--spring.flyway.locations=" + migrations(folder),
+            "--spring.flyway.url=${spring.datasource.url}",
+            "--spring.flyway.user=${spring.datasource.username}",
+            "--spring.flyway.password=${spring.datasource.password}",
             "--spring.liquibase.enabled=false",
             "--server.port=0"));
   }

@@ -81,6 +81,10 @@ final class ServerSql {
     dsl(superuser).execute("drop database if exists {0} with (force)", name(database));
   }
 
+  static void grantCreateTable(DataSource database, String role) {
+    dsl(database).execute("grant create on schema public to {0}", name(role));
+  }
+
   static void grantCreateSchema(DataSource owner, String database, String role) {
     dsl(owner).execute("grant create on database {0} to {1}", name(database), name(role));
   }

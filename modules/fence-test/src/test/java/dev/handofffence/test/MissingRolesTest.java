@@ -47,6 +47,18 @@ class MissingRolesTest {
   }
 
   @Test
+  void eachStore_canGiveATableToADeclaredRole() {
+    TestServer server = new TestServer(new EmbeddedServer(POSTGRES));
+    for (int context = 0; context < 2; context++) {
+      try (var sql = DSL.using(server.createStore(List.of("Web-Shop")).url())) {
+        sql.execute("CREATE TABLE payout (id integer); ALTER TABLE payout OWNER TO \"Web-Shop\"");
+
+        assertThat(sql.execute("INSERT INTO payout VALUES (1)")).isOne();
+      }
+    }
+  }
+
+  @Test
   void existingServer_isRefusedWithTheRemedy() {
     try (LocalPostgres other = LocalPostgres.launch(Map.of())) {
       Server existing =
@@ -56,6 +68,8 @@ class MissingRolesTest {
       assertThatThrownBy(() -> migrate(existing, "GRANT SELECT ON payout TO auditor"))
           .hasMessageContainingAll(
               "\"auditor\" does not exist", "Create it", "FENCE_TEST_JDBC_URL");
+      assertThatThrownBy(() -> new TestServer(existing).createStore(List.of("auditor")))
+          .hasMessageContaining("\"auditor\" does not exist");
     }
   }
 

@@ -1,0 +1,82 @@
+package dev.handofffence.test;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+
+/**
+ * Gives a {@code @SpringBootTest} a temporary database, on the server that {@link FenceTest}
+ * describes. Leave that annotation out, because its parameters use another database. Thread-safe.
+ *
+ * <pre>
+ * &#64;DynamicPropertySource
+ * static void database(DynamicPropertyRegistry properties) {
+ *   SpringTestDatabase.register(properties::add);
+ * }
+ * </pre>
+ */
+public final class SpringTestDatabase {
+
+  /** The credentials in such a URL take precedence over those in the application's properties. */
+  private static final List<String> URLS =
+      List.of(
+          "spring.datasource.url",
+          "spring.datasource.hikari.jdbc-url",
+          "spring.flyway.url",
+          "spring.liquibase.url",
+          "fence.role-url");
+
+  private static final List<String> LOGINS =
+      List.of("fence.dispatcher", "fence.operator", "fence.viewer", "fence.retention");
+
+  private SpringTestDatabase() {}
+
+  /**
+   * Creates a database that lasts until the JVM exits, and points Spring Boot's data source,
+   * Flyway, Liquibase and the starter to it, even if they have URLs or logins of their own. A
+   * {@code DataSource} or {@code ConnectionDetails} bean that does not read {@code
+   * spring.datasource.url} is not redirected.
+   *
+   * <p>The database has only the library's schema, and {@code fence.schema.mode} becomes {@code
+   * check}. The application applies its own migrations, which must not include the library's. One
+   * login owns everything and replaces all of the application's, so the test does not check grants,
+   * and can pass the application's data source to {@link TestWorker#on}.
+   *
+   * <p>Keep the properties of a particular store out of the test's profile, or startup fails:
+   * {@code fence.store-id}, {@code fence.epoch} and the failover settings in {@code fence.schema}.
+   *
+   * @param properties the method {@code add} of Spring's {@code DynamicPropertyRegistry}
+   * @param roles the unquoted, case-sensitive names of the roles that the application's migrations
+   *     need, for example in a {@code GRANT}. They are created, except on an existing server.
+   * @throws IllegalStateException if no server can be started
+   */
+  public static void register(BiConsumer<String, Supplier<Object>> properties, String... roles) {
+    TestServer.Login login =
+        TestServer.shared(SpringTestDatabase::junitParameter).createStore(List.of(roles));
+    URLS.forEach(name -> properties.accept(name, login::url));
+    for (String prefix : LOGINS) {
+      properties.accept(prefix + ".username", login::user);
+      properties.accept(prefix + ".password", login::password);
+    }
+    properties.accept("fence.schema.mode", () -> "check");
+  }
+
+  /** JUnit passes its configuration only to extensions. */
+  private static Optional<String> junitParameter(String name) {
+    Properties file = new Properties();
+    try (InputStream in =
+        SpringTestDatabase.class.getResourceAsStream("/junit-platform.properties")) {
+      if (in != null) {
+        file.load(in);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return Optional.ofNullable(System.getProperty(name, file.getProperty(name)));
+  }
+}
