@@ -8,6 +8,7 @@ import dev.handofffence.postgres.LocalPostgres;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Map;
+import shop.payouts.StubBank;
 
 /** Runs a database, the fake providers and two shop instances until Enter is pressed. */
 final class Demo {
@@ -18,11 +19,15 @@ final class Demo {
     HttpServer controls = HttpServer.create(new InetSocketAddress("localhost", 8090), 0);
     controls.start();
     try (LocalPostgres postgres = LocalPostgres.launch(Map.of());
-        Providers providers = Providers.start()) {
-      controls.createContext("/", exchange -> control(providers, exchange));
+        Providers providers = Providers.start();
+        StubBank bank = new StubBank()) {
+      controls.createContext("/", exchange -> control(providers, bank, exchange));
       String database = ShopProcess.createDatabase(postgres);
-      try (ShopProcess first = ShopProcess.start(8081, database, providers);
-          ShopProcess second = ShopProcess.start(8082, database, providers)) {
+      String[] options = {
+        "-Dbank.url=" + bank.url(), "-Dbank.webhook-secret=" + bank.webhookSecret()
+      };
+      try (ShopProcess first = ShopProcess.start(8081, database, providers, options);
+          ShopProcess second = ShopProcess.start(8082, database, providers, options)) {
         first.awaitStart();
         second.awaitStart();
         System.out.println(
@@ -34,20 +39,28 @@ final class Demo {
     }
   }
 
-  /** Starts an outage for {@code /down} and ends it for {@code /up}. Responds with the ledger. */
-  private static void control(Providers providers, HttpExchange exchange) throws IOException {
+  /**
+   * Starts an outage for {@code /down}, ends it for {@code /up}, and pays the bank's transfers for
+   * {@code /settle}. Responds with the ledger.
+   */
+  private static void control(Providers providers, StubBank bank, HttpExchange exchange)
+      throws IOException {
     try (exchange) {
       String path = exchange.getRequestURI().getPath();
       if (path.equals("/down") || path.equals("/up")) {
         providers.stripe().setDown(path.equals("/down"));
+      } else if (path.equals("/settle")) {
+        bank.settle("paid");
+        bank.sendEvents("http://localhost:8081");
       }
       byte[] ledger =
-          "calls: %d, charges: %d, refunds: %d, receipts: %d%n"
+          "calls: %d, charges: %d, refunds: %d, receipts: %d, transfers: %d%n"
               .formatted(
                   providers.stripe().requests(),
                   providers.charges(),
                   providers.stripe().refunds().size(),
-                  providers.mail().messages().size())
+                  providers.mail().messages().size(),
+                  bank.transfers().size())
               .getBytes(UTF_8);
       exchange.sendResponseHeaders(200, ledger.length);
       exchange.getResponseBody().write(ledger);

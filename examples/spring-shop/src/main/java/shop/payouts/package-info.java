@@ -1,0 +1,9 @@
+/**
+ * Payouts to a bank without idempotency keys. Start with {@code PayoutJob}. Of the rest of the
+ * shop, this package needs only {@link shop.Locks}, {@code V2__payouts.sql} and the {@code bank}
+ * properties.
+ */
+@NullMarked
+package shop.payouts;
+
+import org.jspecify.annotations.NullMarked;
