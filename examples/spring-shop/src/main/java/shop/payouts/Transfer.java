@@ -21,8 +21,8 @@ record Transfer(String id, @Nullable UUID clientKey, String status) {
     return switch (status) {
       case "processing" -> Evidence.pending(id, TIMEOUT);
       case "paid" -> Evidence.applied(id).reference(id);
-      case "rejected" -> Evidence.<String>rejected(status).reference(id);
-      case "returned" -> Evidence.<String>reversed(status).reference(id);
+      case "rejected" -> Evidence.rejected(status, id);
+      case "returned" -> Evidence.reversed(status, id);
       default -> Evidence.unknown();
     };
   }
