@@ -14,6 +14,7 @@ public final class OutageLog {
   private static final long NEW_REASON_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
   private static final long SAME_REASON_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
+  private final FailureLog bugs = new FailureLog(System::nanoTime);
   private final Logger log;
   private final String operation;
   private String lastReason = "";
@@ -30,9 +31,10 @@ public final class OutageLog {
   /**
    * Records a failure. The reason must be a constant, a code or a SQLSTATE, never a server message.
    *
-   * @param trace a redacted exception, or null if the reason says enough
+   * @param bug an unexpected exception for {@link FailureLog#warn}, or null if the reason says
+   *     enough
    */
-  public synchronized void failed(String reason, @Nullable Throwable trace) {
+  public synchronized void failed(String reason, @Nullable ApplicationError bug) {
     long now = System.nanoTime();
     failures++;
     if (failures == 1) {
@@ -41,7 +43,12 @@ public final class OutageLog {
     long interval =
         reason.equals(lastReason) ? SAME_REASON_INTERVAL_NANOS : NEW_REASON_INTERVAL_NANOS;
     if (failures == 1 || now - warnedAt >= interval) {
-      log.warn("{} failed: {} (failure {})", operation, reason, failures, trace);
+      String message = operation + " failed: " + reason + " (failure " + failures + ")";
+      if (bug == null) {
+        log.warn(message);
+      } else {
+        bugs.warn(log, operation, message, bug);
+      }
       lastReason = reason;
       warnedAt = now;
     }

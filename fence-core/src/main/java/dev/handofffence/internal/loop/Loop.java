@@ -214,7 +214,7 @@ public final class Loop {
       hasSucceeded = false;
       HealthIssue newIssue = mayBeRetired ? RETIRED_SESSION : HealthIssue.of(failure);
       issue = newIssue;
-      outageLog.failed(newIssue.text(), traceOfBug(failure));
+      outageLog.failed(newIssue.text(), asBug(failure));
       return failureBackoff.next();
     } catch (Throwable reportingFailure) {
       issue = UNKNOWN_FAILURE;
@@ -225,9 +225,9 @@ public final class Loop {
   /**
    * Returns null for a known failure of the store. Omits messages, which may quote a job's data.
    */
-  private static @Nullable Throwable traceOfBug(Throwable failure) {
+  private static @Nullable ApplicationError asBug(Throwable failure) {
     boolean isKnown =
         failure instanceof UnusableStoreException || FailureKind.of(failure) != FailureKind.OTHER;
-    return isKnown ? null : ApplicationError.of(failure, error -> null).throwable();
+    return isKnown ? null : ApplicationError.of(failure, error -> null);
   }
 }

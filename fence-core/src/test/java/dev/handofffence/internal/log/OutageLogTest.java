@@ -2,11 +2,13 @@ package dev.handofffence.internal.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.testing.CapturedLog;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Tests that repeated failures are logged as one outage. The failure reasons are SQLSTATEs of
@@ -45,6 +47,20 @@ class OutageLogTest {
     outage.failed("08006", null);
 
     assertThat(loggedLevels).containsExactly("warn", "info", "warn");
+  }
+
+  @Test
+  void bugThatComesAndGoes_isOneError() {
+    OutageLog real = new OutageLog(LoggerFactory.getLogger(OutageLogTest.class), "Reporting");
+    ApplicationError bug = ApplicationError.of(new ArithmeticException(), error -> null);
+    try (CapturedLog log = CapturedLog.start()) {
+      for (int i = 0; i < 3; i++) {
+        real.failed("a bug", bug);
+        real.succeeded();
+      }
+
+      assertThat(log.text()).containsOnlyOnce("ERROR OutageLogTest");
+    }
   }
 
   private Logger recorder() {
