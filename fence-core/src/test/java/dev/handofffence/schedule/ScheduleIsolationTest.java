@@ -52,7 +52,7 @@ class ScheduleIsolationTest {
 
     try (CapturedLog log = CapturedLog.start()) {
       run(worker(upgraded(ScheduleIsolationTest::throwError)));
-      assertThat(log.text()).contains("DUR151", contract.name(), "are omitted");
+      assertThat(log.text()).contains("ERROR", "DUR151", contract.name(), "are omitted");
     }
 
     assertThat(sent).containsExactly("healthy");
@@ -97,8 +97,10 @@ class ScheduleIsolationTest {
     }
     addHealthyScheduleAndPassADay("other");
 
-    try (Connection tx = lockOrderingKey()) {
+    try (Connection tx = lockOrderingKey();
+        CapturedLog log = CapturedLog.start()) {
       run(worker(contract));
+      assertThat(log.text()).contains("DUR151").doesNotContain("ERROR");
       tx.rollback();
     }
 
@@ -159,9 +161,11 @@ class ScheduleIsolationTest {
     run(worker(contract).schedule(daily("declared")));
     addHealthyScheduleAndPassADay("other");
 
-    try (CompetingTransaction tx = CompetingTransaction.open(store.database)) {
+    try (CompetingTransaction tx = CompetingTransaction.open(store.database);
+        CapturedLog log = CapturedLog.start()) {
       tx.execute(lock);
       run(worker(contract).schedule(daily("declared")));
+      assertThat(log.text()).contains("DUR151").doesNotContain("ERROR");
     }
 
     assertThat(sent).containsExactly("healthy");
