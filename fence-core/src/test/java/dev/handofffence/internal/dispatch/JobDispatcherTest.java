@@ -35,6 +35,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Queue;
 import java.util.Set;
@@ -413,6 +414,28 @@ class JobDispatcherTest {
         .sorted()
         .skip(1)
         .forEach(scope -> pause(contractKey, scope, HOUR));
+
+    claim();
+
+    assertThat(tasks).hasSize(1);
+  }
+
+  /** A worker learns of a wait only for the versions and retry policies that it has tried. */
+  @Test
+  @Tag("slow")
+  void partitionBehindAFullPollOfOtherVersionsOfWaitingBacklogs_isFound() throws SQLException {
+    jobs().inScopes("'shop-' || n").write(1_001);
+    contract = contract.version(2).upgrade(1, String.class, payload -> payload);
+    reassemble(32, /* isBackground= */ true);
+    jobs().inScopes("'shop-' || n").write(1_001);
+    long first =
+        Long.parseLong(store.database.queryValue("SELECT max(contract_key) FROM durable.dispatch"));
+    long[] scopes =
+        IntStream.rangeClosed(1, 1_001).mapToLong(n -> ScopeKey.of("shop-" + n)).sorted().toArray();
+    Arrays.stream(scopes).skip(1).forEach(scope -> pause(first, scope, HOUR));
+    store.database.executeWithoutTriggers(
+        "UPDATE durable.dispatch SET due_at = now() + interval '1 hour' WHERE contract_key = %d AND scope_key = %d"
+            .formatted(first, scopes[0]));
 
     claim();
 
