@@ -123,7 +123,7 @@ final class Harness implements AutoCloseable {
           others.stream().filter(each -> each.payment.scenario().fault().failsRequest()).toList();
       if (!failed.isEmpty()) {
         progress.begin(
-            "retrying or looking up the " + perStrategy(failed) + " whose requests failed");
+            "retrying or looking up the " + perStrategy(failed) + " that got no clear answer");
         awaitEach(failed, workers, tracked -> !database.maySend(tracked.payment));
       }
       // A job that only looks up its charge can continue on the next worker.
