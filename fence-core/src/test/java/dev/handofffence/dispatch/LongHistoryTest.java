@@ -11,10 +11,13 @@ import dev.handofffence.fixture.OldJobs;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkerFixture;
 import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.Settlement;
+import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
 import dev.handofffence.worker.RunResult;
+import java.time.Instant;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
@@ -68,6 +71,16 @@ class LongHistoryTest {
   void bulkCommand() {
     assertThat(operator.dryRun().cancel(all, AUDIT).changed()).isEqualTo(JOBS);
     assertThat(operator.cancel(all, AUDIT).changed()).isEqualTo(JOBS);
+  }
+
+  @Test
+  void settlementReport() {
+    var period = Settlement.of(contract.name(), Instant.EPOCH, Instant.ofEpochSecond(1));
+    var lines =
+        operator.list(all, JOBS).stream()
+            .map(job -> SettlementLine.applied(job.key()).providerKey(job.providerKey()));
+
+    assertThat(operator.settlements().applyReport(period, lines, AUDIT).resolved()).isEqualTo(JOBS);
   }
 
   @Test
