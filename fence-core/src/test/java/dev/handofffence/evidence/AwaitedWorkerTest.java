@@ -5,6 +5,8 @@ import static dev.handofffence.evidence.Shop.ORDER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Effect;
+import dev.handofffence.Evidence;
+import dev.handofffence.LookupDelay;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Application;
@@ -81,6 +83,24 @@ class AwaitedWorkerTest {
     shop.settle();
 
     assertThat(shop.bank.charges(ORDER)).isOne();
+  }
+
+  @Test
+  void requestedLookup_doesNotOvertakeARequestThatWasReportedLate() {
+    shop.lookupDelay = LookupDelay.unbounded();
+    shop.ifAbsent = Evidence.ruledOut();
+    loseTheLease();
+    lookUpLater(1);
+    released.complete(null);
+    Waits.until(shop.store.database, "SELECT awaited_worker IS NULL FROM durable.dispatch");
+
+    shop.retryCalls(shop.byId(ORDER));
+    shop.run();
+    shop.bank.create(ORDER, shop.work(ORDER).providerKey(), Bank.Status.PAID);
+    shop.settle();
+
+    assertThat(shop.bank.charges(ORDER)).isOne();
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
   }
 
   @Test
