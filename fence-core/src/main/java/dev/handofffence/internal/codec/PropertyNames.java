@@ -1,5 +1,6 @@
 package dev.handofffence.internal.codec;
 
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
@@ -63,17 +64,19 @@ final class PropertyNames {
     return name == null ? null : replacements.getOrDefault(name, name);
   }
 
-  private record Getter(String property, boolean isBoolean) {
+  private record Getter(String property, boolean allowsPrefix) {
 
     static Optional<Getter> of(Method method) {
       Matcher name = GETTER.matcher(method.getName());
       Class<?> type = method.getReturnType();
+      // A class ignores isPaid() so that Jackson writes only its field isPaid.
+      boolean allowsPrefix =
+          (type == boolean.class || type == Boolean.class)
+              && !method.isAnnotationPresent(JsonIgnore.class);
       return name.matches()
               && method.getParameterCount() == 0
               && !Modifier.isStatic(method.getModifiers())
-          ? Optional.of(
-              new Getter(
-                  decapitalize(name.group(1)), type == boolean.class || type == Boolean.class))
+          ? Optional.of(new Getter(decapitalize(name.group(1)), allowsPrefix))
           : Optional.empty();
     }
 
@@ -86,7 +89,7 @@ final class PropertyNames {
 
     boolean matches(Field field) {
       return field.getName().equalsIgnoreCase(property)
-          || (isBoolean && field.getName().equalsIgnoreCase("is" + property));
+          || (allowsPrefix && field.getName().equalsIgnoreCase("is" + property));
     }
   }
 }

@@ -432,6 +432,27 @@ class JacksonUpgradeTest {
     }
   }
 
+  /** Its getter is ignored only so that Jackson does not write the flag twice. */
+  public static final class WithIgnoredGetter {
+    public long cents = 700;
+    public boolean isRefund;
+
+    @JsonIgnore
+    public boolean isRefund() {
+      return isRefund;
+    }
+  }
+
+  @Test
+  void ignoredGetter_doesNotHideAFlagWithAPrefix() {
+    WithIgnoredGetter refund = new WithIgnoredGetter();
+    refund.isRefund = true;
+
+    for (VerifyingCodec<Object> codec : List.of(jackson2(refund), jackson3(refund))) {
+      assertThat(new String(codec.encode(refund), UTF_8)).contains("\"isRefund\":true");
+    }
+  }
+
   /** Lombok's {@code @Value} generates such a class. */
   @Test
   void constructorParameter_staysWithItsField(@TempDir Path folder) throws Exception {
