@@ -1,6 +1,7 @@
 package dev.handofffence.internal.codec;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
@@ -28,10 +29,18 @@ final class PropertyNames {
   private static final Pattern GETTER = Pattern.compile("(?:get|is)(.+)");
 
   private final Map<String, String> replacements = new HashMap<>();
+  private final List<String> ignoredNames;
 
   PropertyNames(Class<?> bean) {
+    List<Class<?>> classes =
+        Stream.<Class<?>>iterate(bean, Objects::nonNull, Class::getSuperclass).toList();
+    ignoredNames =
+        classes.stream()
+            .flatMap(each -> Stream.ofNullable(each.getAnnotation(JsonIgnoreProperties.class)))
+            .flatMap(ignored -> Stream.of(ignored.value()))
+            .toList();
     List<Field> fields =
-        Stream.<Class<?>>iterate(bean, Objects::nonNull, Class::getSuperclass)
+        classes.stream()
             .flatMap(owner -> Stream.of(owner.getDeclaredFields()))
             .filter(field -> !Modifier.isStatic(field.getModifiers()))
             .toList();
@@ -48,9 +57,15 @@ final class PropertyNames {
     }
   }
 
-  /** Keeps the name that Jackson writes anyway, because a creator's parameter may refer to it. */
+  /**
+   * Keeps the name that the class ignores or Jackson writes anyway, because a creator's parameter
+   * may refer to it.
+   */
   private void join(Field field, Getter getter) {
-    if (Modifier.isPublic(field.getModifiers())
+    boolean isIgnored =
+        ignoredNames.contains(field.getName()) && field.getName().equalsIgnoreCase(getter.property);
+    if (isIgnored
+        || Modifier.isPublic(field.getModifiers())
         || field.isAnnotationPresent(JsonProperty.class)
         || KotlinProperties.isKotlin(field.getDeclaringClass())) {
       replacements.put(getter.property, field.getName());

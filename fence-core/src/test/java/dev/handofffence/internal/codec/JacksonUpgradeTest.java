@@ -9,6 +9,7 @@ import com.fasterxml.jackson.annotation.JacksonAnnotationsInside;
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
@@ -279,7 +280,9 @@ class JacksonUpgradeTest {
         .isEqualTo(new String(two.encode(value), UTF_8));
   }
 
+  @JsonIgnoreProperties("tan")
   public static class WithInheritedSecret {
+    protected String tan = "secret";
     @JsonIgnore protected String pin = "secret";
   }
 
@@ -293,6 +296,10 @@ class JacksonUpgradeTest {
     @JsonIgnore boolean vip;
     @JsonIgnore boolean isBlocked;
     @JsonIgnore Boolean isAdult = true;
+
+    public String getTAN() {
+      return tan;
+    }
 
     public String getPIN() {
       return pin;
