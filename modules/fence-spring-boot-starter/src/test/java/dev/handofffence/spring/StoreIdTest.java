@@ -6,11 +6,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.handofffence.Problem;
 import dev.handofffence.spring.SmallContext.OneDatabase;
 import dev.handofffence.store.WorkStore;
+import dev.handofffence.test.SpringTestDatabase;
 import dev.handofffence.testing.PostgresServer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -53,6 +55,15 @@ class StoreIdTest {
     assertRefused(database);
 
     assertThat(WorkStore.of(PostgresServer.shared().superuser(database.name())).epoch()).isEmpty();
+  }
+
+  @Test
+  @Tag("slow")
+  void dataSourceThatTheTestKitCannotRedirect_isRefused() {
+    settings.clear();
+    SpringTestDatabase.register((name, value) -> settings.put(name, value.get()));
+
+    assertRefused(TestDatabase.deployed());
   }
 
   private void assertRefused(TestDatabase database) {

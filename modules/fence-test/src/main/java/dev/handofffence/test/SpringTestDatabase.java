@@ -40,7 +40,8 @@ public final class SpringTestDatabase {
    * Creates a database that lasts until the JVM exits, and points Spring Boot's data source,
    * Flyway, Liquibase and the starter to it, even if they have URLs or logins of their own. A
    * {@code DataSource} or {@code ConnectionDetails} bean that does not read {@code
-   * spring.datasource.url} is not redirected.
+   * spring.datasource.url} is not redirected. If the queue would use it, startup fails with DUR115,
+   * because {@code fence.store-id} names the temporary store.
    *
    * <p>The database has only the library's schema, and {@code fence.schema.mode} becomes {@code
    * check}. The application applies its own migrations, which must not include the library's. One
@@ -48,7 +49,7 @@ public final class SpringTestDatabase {
    * and can pass the application's data source to {@link TestWorker#on}.
    *
    * <p>Keep the properties of a particular store out of the test's profile, or startup fails:
-   * {@code fence.store-id}, {@code fence.epoch} and the failover settings in {@code fence.schema}.
+   * {@code fence.epoch} and the failover settings in {@code fence.schema}.
    *
    * @param properties the method {@code add} of Spring's {@code DynamicPropertyRegistry}
    * @param roles the unquoted, case-sensitive names of the roles that the application's migrations
@@ -64,6 +65,7 @@ public final class SpringTestDatabase {
       properties.accept(prefix + ".password", login::password);
     }
     properties.accept("fence.schema.mode", () -> "check");
+    properties.accept("fence.store-id", () -> login.storeId().toString());
   }
 
   /** JUnit passes its configuration only to extensions. */
