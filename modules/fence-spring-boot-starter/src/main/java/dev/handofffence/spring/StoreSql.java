@@ -18,7 +18,7 @@ import org.jooq.impl.DSL;
 final class StoreSql {
 
   /** Each restricted role has a privilege on its task's column of {@code durable.service_role}. */
-  private static final String SEPARATE_ROLES =
+  private static final String ROLES_TO_KEEP =
       """
       with tasks as (
         select a.attname::text as task, g.grantee
@@ -29,6 +29,12 @@ final class StoreSql {
       from tasks
       where grantee not in (select grantee from tasks where task = 'runtime')
       group by task
+      union all
+      select task, ?
+      from tasks
+      where task in ('retention', 'viewer')
+      group by task
+      having every(grantee in (select grantee from tasks where task = 'runtime'))
       """;
 
   private StoreSql() {}
@@ -44,9 +50,13 @@ final class StoreSql {
                     .fetchOptional(0, UUID.class));
   }
 
-  /** Returns the store's restricted roles other than the runtime role, by task. */
-  static Map<String, String> separateRoles(DataSource source) {
-    return read(source, db -> db.fetch(SEPARATE_ROLES)).stream()
+  /**
+   * Returns the store's restricted roles other than the runtime role, by task. If the runtime role
+   * also has an optional task, that is mapped to {@code runtime}, the role that keeps or takes its
+   * place.
+   */
+  static Map<String, String> rolesToKeep(DataSource source, String runtime) {
+    return read(source, db -> db.fetch(ROLES_TO_KEEP, runtime)).stream()
         .collect(
             Collectors.toMap(row -> row.get(0, String.class), row -> row.get(1, String.class)));
   }

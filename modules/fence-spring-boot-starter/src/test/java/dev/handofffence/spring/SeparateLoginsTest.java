@@ -140,6 +140,22 @@ class SeparateLoginsTest {
         .hasMessageContaining("42501");
   }
 
+  @Test
+  @Tag("slow")
+  void applicationsLogin_keepsItsOtherTasks_whenTwoAreSeparated() {
+    String application = database.username();
+    WorkStore.of(as(MIGRATOR))
+        .roles(DatabaseRoles.of(application, application, application).retention(application))
+        .deploy();
+    setLogin("owner", MIGRATOR);
+    List.of("dispatcher", "operator").forEach(task -> setLogin(task, "fence_spring_" + task));
+
+    start().close();
+
+    var policy = RetentionPolicy.of(Duration.ofDays(1), Duration.ofDays(7));
+    WorkStore.of(as(application)).purge(policy, Duration.ZERO);
+  }
+
   private void grantByDefault() {
     for (String privileges :
         List.of("usage on schemas", "select, insert, update, delete on tables")) {
