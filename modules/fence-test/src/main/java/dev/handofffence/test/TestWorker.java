@@ -135,7 +135,8 @@ public interface TestWorker {
    *
    * <p>If the job has a reconciler, it must find each effect, report no other operation, and not
    * keep throwing. It must not call the fake, so answer its search from {@link
-   * FakeProvider#effects}.
+   * FakeProvider#effects}. If the job is safe to repeat and becomes pending, its reconciler may
+   * answer {@code unknown()} while the job has no reference.
    *
    * <p>One scenario disables the queue's scope, and enables it again when it ends. If the process
    * is killed in between, the scope stays disabled ({@link Problem#SCOPE_DISABLED}), and you need a

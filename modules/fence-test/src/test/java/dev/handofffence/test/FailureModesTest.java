@@ -276,6 +276,25 @@ final class FailureModesTest {
         .hasMessageContaining(Mistake.MISSED_EFFECT.symptom());
   }
 
+  @Test
+  @Tag("slow")
+  void reconcilerThatNeedsTheReferenceOfAPendingJob_passesOnlyWithIdempotencyKeys() {
+    verifyFailureModes(polledByReference(PROVIDER_KEYED));
+    assertThatThrownBy(
+            () -> verifyFailureModes(polledByReference(ProviderSafety.RECONCILE_BEFORE_RETRY)))
+        .hasMessageContaining(Mistake.MISSED_EFFECT.symptom());
+  }
+
+  private WorkDefinition<String, String> polledByReference(ProviderSafety safety) {
+    return WorkDefinition.of(contract(safety))
+        .alwaysAuthorized()
+        .send(work -> WorkExit.pending(bank.call(work.providerKey()), Duration.ofDays(3)))
+        .reconcile(
+            LookupDelay.unbounded(),
+            (work, cancellation) ->
+                work.reference().map(Evidence::applied).orElseGet(Evidence::unknown));
+  }
+
   @Tag("slow")
   @ParameterizedTest
   @CsvSource({"RECONCILE_BEFORE_RETRY, false", "PROVIDER_KEYED, false", "IDEMPOTENT, true"})
