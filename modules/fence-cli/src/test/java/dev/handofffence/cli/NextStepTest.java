@@ -14,6 +14,7 @@ import dev.handofffence.console.ConsoleUser;
 import dev.handofffence.console.FenceConsole;
 import dev.handofffence.worker.Worker;
 import java.io.IOException;
+import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import org.jooq.SQLDialect;
@@ -68,6 +69,24 @@ class NextStepTest {
 
     assertThat(fence("work show order-1").out()).doesNotContain("fence work retry");
     assertThat(nextStepOfBoth()).contains("replace");
+  }
+
+  @Test
+  void readOnlySessionWithRepeatableRead_getsTheNextStep() {
+    queue.enqueueAndCommit(CHARGE.request("order-1", ""));
+    run(WorkExit.failedWithoutEffect("http_401"));
+    String url =
+        "jdbc:postgresql://%s:%s/%s?options="
+                .formatted(
+                    shell.environment().get("PGHOST"),
+                    shell.environment().get("PGPORT"),
+                    shell.database)
+            + URLEncoder.encode(
+                "-c default_transaction_read_only=on -c default_transaction_isolation=repeatable\\ read",
+                StandardCharsets.UTF_8);
+
+    assertThat(fence("work show order-1 --url " + url).out()).contains("fence work retry");
+    assertThat(fence("work retry order-1 --reason test --url " + url).err()).contains("DUR101");
   }
 
   /** Returns the CLI's next step, which is that of the console followed by a command. */
