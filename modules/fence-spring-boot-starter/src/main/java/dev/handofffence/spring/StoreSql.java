@@ -18,23 +18,13 @@ import org.jooq.impl.DSL;
 final class StoreSql {
 
   /** Each restricted role has a privilege on its task's column of {@code durable.service_role}. */
-  private static final String ROLES_TO_KEEP =
+  private static final String ROLES =
       """
-      with tasks as (
-        select a.attname::text as task, g.grantee
-        from pg_catalog.pg_class c join pg_catalog.pg_attribute a on a.attrelid = c.oid, aclexplode(a.attacl) g
-        where c.relnamespace = to_regnamespace('durable') and c.relname = 'service_role'
-          and g.grantee not in (0, c.relowner))
-      select task, min(pg_get_userbyid(grantee)::text)
-      from tasks
-      where grantee not in (select grantee from tasks where task = 'runtime')
-      group by task
-      union all
-      select task, ?
-      from tasks
-      where task in ('retention', 'viewer')
-      group by task
-      having every(grantee in (select grantee from tasks where task = 'runtime'))
+      select a.attname::text, min(pg_get_userbyid(g.grantee)::text)
+      from pg_catalog.pg_class c join pg_catalog.pg_attribute a on a.attrelid = c.oid, aclexplode(a.attacl) g
+      where c.relnamespace = to_regnamespace('durable') and c.relname = 'service_role'
+        and g.grantee not in (0, c.relowner)
+      group by 1
       """;
 
   private StoreSql() {}
@@ -50,13 +40,9 @@ final class StoreSql {
                     .fetchOptional(0, UUID.class));
   }
 
-  /**
-   * Returns the store's restricted roles other than the runtime role, by task. If the runtime role
-   * also has an optional task, that is mapped to {@code runtime}, the role that keeps or takes its
-   * place.
-   */
-  static Map<String, String> rolesToKeep(DataSource source, String runtime) {
-    return read(source, db -> db.fetch(ROLES_TO_KEEP, runtime)).stream()
+  /** Returns the store's restricted roles, by task. */
+  static Map<String, String> roles(DataSource source) {
+    return read(source, db -> db.fetch(ROLES)).stream()
         .collect(
             Collectors.toMap(row -> row.get(0, String.class), row -> row.get(1, String.class)));
   }

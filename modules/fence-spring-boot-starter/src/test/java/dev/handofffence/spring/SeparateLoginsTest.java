@@ -103,12 +103,21 @@ class SeparateLoginsTest {
 
   @Test
   @Tag("slow")
-  void applicationsLogin_alsoOperatesAndPurges_evenIfItReplacesAnother() {
+  void secondService_doesNotLockOutTheFirst() {
     String former = "fence_spring_former";
     database.createRole(former);
     WorkStore.of(as(MIGRATOR))
         .roles(DatabaseRoles.of(former, former, former).retention(former))
         .deploy();
+    setLogin("owner", MIGRATOR);
+
+    assertThat(advice()).contains("grant-roles.sql", former);
+    assertThat(WorkOperator.of(as(former)).counts()).isEmpty();
+  }
+
+  @Test
+  @Tag("slow")
+  void applicationsLogin_alsoOperatesAndPurges() {
     setLogin("owner", MIGRATOR);
     start().close();
     settings.clear(); // later starts need no owner
