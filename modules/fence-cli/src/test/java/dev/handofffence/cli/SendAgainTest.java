@@ -69,6 +69,8 @@ class SendAgainTest {
   @Test
   void requestedLookup_isAwaitedByTheNextCommand() {
     Worker.Builder worker = run(WorkExit.ambiguous("http_503"), "a", "b");
+    assertThat(shell.fence("calls retry --all --yes --reason test".split(" ")).err())
+        .contains("--needs-attention");
     assertThat(shell.fence("calls", "retry", "a", "--reason", "test").out()).contains("DUR138");
     makeLookupsDue();
     worker.runOnce(3, Duration.ofMinutes(5));

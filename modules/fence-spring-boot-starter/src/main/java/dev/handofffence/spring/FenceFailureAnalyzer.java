@@ -109,7 +109,8 @@ final class FenceFailureAnalyzer implements FailureAnalyzer {
       case EPOCH_MISMATCH -> "Update or remove fence.epoch, if it is set, and start again.";
       case STORE_UNAVAILABLE ->
           "Check spring.datasource.url, the network and the server. If fence.owner or"
-              + " fence.dispatcher is set, also check those credentials.";
+              + " fence.dispatcher is set, also check those credentials."
+              + " Each login needs CONNECT on the database.";
       case UNSUPPORTED_DATABASE ->
           "Set spring.datasource.url to a PostgreSQL database, or set fence.enabled=false in"
               + " profiles and tests that use another database.";

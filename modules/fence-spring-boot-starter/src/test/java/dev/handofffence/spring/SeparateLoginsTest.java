@@ -165,6 +165,15 @@ class SeparateLoginsTest {
     WorkStore.of(as(application)).purge(policy, Duration.ZERO);
   }
 
+  @Test
+  void loginThatMayNotConnect_isExplained() {
+    database.execute("revoke connect on database " + database.name() + " from public");
+    setLogin("owner", MIGRATOR);
+
+    assertThat(catchThrowable(() -> start().close())).hasStackTraceContaining("SQLSTATE 42501");
+    assertThat(advice()).contains("CONNECT");
+  }
+
   private void grantByDefault() {
     for (String privileges :
         List.of("usage on schemas", "select, insert, update, delete on tables")) {

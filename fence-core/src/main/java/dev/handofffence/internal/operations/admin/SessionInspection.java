@@ -70,7 +70,7 @@ final class SessionInspection {
   private void report(String setting, String recommended, String consequence) {
     findings.add(
         "Sessions of %s in %s %s: %s.".formatted(role, database, consequence, setting),
-        "ALTER ROLE %s IN DATABASE %s SET %s = '%s'; then restart its processes."
+        "ALTER ROLE %s IN DATABASE %s SET %s = '%s'; run this as that role or an administrator, then restart its processes."
             .formatted(role, database, setting, recommended));
   }
 
