@@ -44,7 +44,6 @@ record SchemaInspection(
           "pending_callback",
           "pending_unblock",
           "provider",
-          "reconciler",
           "shared_count");
 
   private static final String ROW_MISSING = "store: the row is missing";
