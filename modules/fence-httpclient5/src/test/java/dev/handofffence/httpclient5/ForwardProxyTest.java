@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -19,7 +20,8 @@ class ForwardProxyTest {
   @Test
   void onlyAProxy_getsAnAbsoluteUri() throws IOException {
     List<String> targets = new CopyOnWriteArrayList<>();
-    HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    HttpServer server =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext(
         "/",
         exchange -> {
@@ -28,7 +30,7 @@ class ForwardProxyTest {
           exchange.close();
         });
     server.start();
-    HttpHost host = new HttpHost("127.0.0.1", server.getAddress().getPort());
+    HttpHost host = new HttpHost(server.getAddress().getAddress(), server.getAddress().getPort());
     try (var proxied = SendChecks.build(HttpClients.custom().setProxy(host));
         var direct = SendChecks.build(HttpClients.custom())) {
       proxied.execute(new HttpGet("http://bank.example/transfers?id=1"), HttpResponse::getCode);
