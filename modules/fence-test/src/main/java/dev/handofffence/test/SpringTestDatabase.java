@@ -40,8 +40,9 @@ public final class SpringTestDatabase {
    * Creates a database that lasts until the JVM exits, and points Spring Boot's data source,
    * Flyway, Liquibase and the starter to it, even if they have URLs or logins of their own. A
    * {@code DataSource} or {@code ConnectionDetails} bean that does not read {@code
-   * spring.datasource.url} is not redirected. If the queue would use it, startup fails with DUR115,
-   * because {@code fence.store-id} names the temporary store.
+   * spring.datasource.url} is not redirected. If the queue would use it, startup fails with {@link
+   * dev.handofffence.Problem#STORE_MISMATCH}, because {@code fence.store-id} names the temporary
+   * store.
    *
    * <p>The database has only the library's schema, and {@code fence.schema.mode} becomes {@code
    * check}. The application applies its own migrations, which must not include the library's. One
