@@ -11,6 +11,7 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.evidence.Bank.Reply;
 import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.LookupView;
+import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkStatistics;
@@ -242,6 +243,35 @@ class NeedsAttentionTest {
 
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
     assertJob(DisplayStatus.FAILED, false);
+  }
+
+  @Tag("slow")
+  @Test
+  void reversalThatClosesADisputeAfterAFailover_leavesTheAlertToTheFailover() {
+    shop.attempt(ORDER, Reply.PAY_THEN_TIME_OUT);
+    shop.cancel(ORDER);
+    shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
+    Bank.Operation payment = shop.bank.first(ORDER);
+    shop.webhook(payment);
+    shop.store.operator().acknowledge(shop.store.operator().conflicts().get(0), Payment.AUDIT);
+    shop.correct(shop.byId(ORDER), Evidence.ruledOut());
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.NO);
+    shop.rotateEpoch();
+    assertJob(DisplayStatus.CANCELED, false);
+    shop.webhook(payment);
+    assertThat(shop.store.operator().conflicts())
+        .extracting(WorkConflict::kind)
+        .containsExactly(WorkConflict.Kind.REJECTED_EFFECT);
+
+    shop.reverse(payment);
+
+    assertThat(shop.store.operator().conflicts()).isEmpty();
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+    assertJob(DisplayStatus.CANCELED, false);
+
+    // The failover was the only remaining doubt.
+    shop.confirmNoDataLoss();
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.NO);
   }
 
   @Test

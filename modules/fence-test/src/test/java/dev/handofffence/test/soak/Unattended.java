@@ -128,7 +128,7 @@ record Unattended(Shop shop) {
       leave(order, "a finished job has a conflict");
       requireAlert(
           alerts.value("FenceWorkConflict", order.deployment.name) > 0, order, "a disputed");
-    } else if (order.has(Mark.DOUBTED_BY_FAILOVER)) {
+    } else if (Oracle.sharesAlertOfFailover(order)) {
       // Failovers has checked the alert that these jobs shared.
       leave(order, "a failover made the effect of a finished job unknown");
       // A late report can have added a doubt of its own, which the unknown effect does not show.
