@@ -84,7 +84,7 @@ class ScheduleClusterTest {
   /**
    * Kills workers after they enqueue a run but before they advance the schedule to its next planned
    * time. A database trigger blocks the workers at that point while the test holds advisory lock
-   * 42.
+   * 42. It turns off the scheduler's lock timeout, which would let them roll back before the kill.
    */
   @Test
   void killsBetweenEnqueueAndAdvance_giveOneEffectPerPlannedTime() throws Exception {
@@ -92,7 +92,8 @@ class ScheduleClusterTest {
         """
         CREATE TABLE public.ledger (key text);
         GRANT INSERT ON public.ledger TO PUBLIC;
-        CREATE FUNCTION public.wait() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM pg_advisory_xact_lock_shared(42); RETURN NEW; END $$;
+        CREATE FUNCTION public.wait() RETURNS trigger LANGUAGE plpgsql SET lock_timeout = 0
+          AS $$ BEGIN PERFORM pg_advisory_xact_lock_shared(42); RETURN NEW; END $$;
         CREATE TRIGGER wait BEFORE UPDATE OF last_work_id ON durable.schedule FOR EACH ROW EXECUTE FUNCTION public.wait();
         """);
     List<ChildJvm> nodes = new ArrayList<>();
