@@ -17,6 +17,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -32,7 +33,7 @@ class MailSenderTest {
 
   static class Discarding extends JavaMailSenderImpl {
     @Override
-    protected void doSend(MimeMessage[] messages, Object[] originals) {}
+    protected void doSend(MimeMessage[] messages, Object @Nullable [] originals) {}
   }
 
   static Stream<JavaMailSender> sendersWithRulesOfTheirOwn() {
