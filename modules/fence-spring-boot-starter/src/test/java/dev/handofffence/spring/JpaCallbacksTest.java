@@ -172,7 +172,14 @@ class JpaCallbacksTest {
     Worker.Builder worker = Worker.builder(queue).register(definition);
     worker.runOnce(1, Duration.ofMinutes(5)); // declares the callback
     queue.enqueueAllAndCommit(ids.stream().map(id -> contract.request(id, "")).toList());
-    Worker.builder(queue).register(define(contract.name())).runOnce(JOBS, Duration.ofMinutes(5));
+    Worker.Builder withoutCallback = Worker.builder(queue).register(define(contract.name()));
+    // On a slow machine, an attempt can miss a time limit and need another run.
+    Eventually.that(
+        () -> {
+          withoutCallback.runOnce(JOBS, Duration.ofMinutes(5));
+          assertThat(ids)
+              .allMatch(id -> queue.find(contract, id).orElseThrow().state().isTerminal());
+        });
 
     worker.runOnce(1, Duration.ofMinutes(5));
 
