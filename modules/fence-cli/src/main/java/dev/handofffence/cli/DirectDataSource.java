@@ -9,8 +9,32 @@ final class DirectDataSource extends PGSimpleDataSource {
 
   private static final long serialVersionUID = 1L;
 
+  private boolean switchesRole;
+
+  /** Asks for the role in the startup options, which a pooler may refuse or drop. */
+  void actAs(String role) {
+    // The server splits the options at whitespace, unless a backslash precedes it.
+    String escaped = role.replaceAll("[\\s\\\\]", "\\\\$0");
+    String others = getOptions() == null ? "" : getOptions() + " ";
+    setOptions(others + "-c role=" + escaped + " -c " + RolesSql.STARTUP_ROLE + "=" + escaped);
+    switchesRole = true;
+  }
+
   @Override
   public Connection getConnection() throws SQLException {
+    Connection connection = connect();
+    try {
+      if (switchesRole) {
+        RolesSql.applyStartupRole(connection);
+      }
+      return connection;
+    } catch (SQLException e) {
+      connection.close();
+      throw e;
+    }
+  }
+
+  private Connection connect() throws SQLException {
     try {
       return super.getConnection();
     } catch (SQLException e) {

@@ -27,6 +27,8 @@ final class FakePooler implements AutoCloseable {
   /** What happens to the startup parameter {@code options}. */
   enum Options {
     FORWARDED,
+    /** Every option except {@code role} takes effect, as on PostgreSQL 16.5 and 17.1. */
+    ROLE_IGNORED,
     DROPPED,
     REFUSED
   }
@@ -110,6 +112,9 @@ final class FakePooler implements AutoCloseable {
       response.writeByte('E');
       writeBody(response, "SFATAL\0C08P01\0Munsupported startup parameter: options\0\0");
       return;
+    }
+    if (options == Options.ROLE_IGNORED) {
+      startup = startup.replace("-c role=", "-c ignored.role=");
     }
     writeBody(out, options == Options.DROPPED ? OPTIONS.matcher(startup).replaceAll("") : startup);
     while (true) {

@@ -128,6 +128,18 @@ class ManagedServiceTest {
   }
 
   @Test
+  void serverThatIgnoresTheRoleOption_isSetUpByTheOwner() throws IOException {
+    succeed(Options.ROLE_IGNORED, init);
+    succeed(Options.ROLE_IGNORED, "migrate");
+    succeed(Options.ROLE_IGNORED, "epoch rotate --reason test");
+
+    assertThat(
+            superuser.fetchValue(
+                "select distinct tableowner::text from pg_tables where schemaname = 'durable'"))
+        .isEqualTo(shell.prefix + "_owner");
+  }
+
+  @Test
   void ownerThatLogsIn_needsNoSwitch() throws IOException {
     succeed(Options.FORWARDED, "init --single-role");
 
