@@ -306,6 +306,26 @@ class NeedsAttentionTest {
 
   @Tag("slow")
   @Test
+  void reversalOfALateSuccessThatFollowedTheLoss_needsAttention() {
+    shop.attempt(ORDER, Reply.PAY_THEN_TIME_OUT);
+    shop.cancel(ORDER);
+    shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
+    shop.rotateEpoch();
+    Bank.Operation payment = shop.bank.first(ORDER);
+    shop.resolve(shop.byId(ORDER), Evidence.rejected("returned", payment.reference));
+    assertJob(DisplayStatus.CANCELED, false);
+    shop.webhook(payment);
+    shop.settle();
+    shop.acknowledgeFailover();
+
+    shop.reverse(payment);
+
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+    assertJob(DisplayStatus.CANCELED, true);
+  }
+
+  @Tag("slow")
+  @Test
   void reversalOfAnEarlySuccessThatPrecededTheLoss_needsAttention() {
     shop.deploy(ProviderSafety.PROVIDER_KEYED);
     shop.bank.beforeResponse =

@@ -29,7 +29,10 @@ record Told(
     FINISHED_WITHOUT_EFFECT,
     /** A failover followed {@link #FINISHED_WITHOUT_EFFECT}. */
     DOUBTED_BY_FAILOVER,
-    /** An attempt reported an open outcome after {@link #FINISHED_WITHOUT_EFFECT}. */
+    /**
+     * An attempt reported an open outcome after {@link #FINISHED_WITHOUT_EFFECT}, or a new success
+     * followed {@link #DOUBTED_BY_FAILOVER}.
+     */
     REPORTED_LATE,
     /** A conflict has disputed a success since the effect was last known. */
     DISPUTED,
@@ -52,7 +55,13 @@ record Told(
   }
 
   Told withSuccess(Operation operation) {
-    return new Told(canceled, startTime, processing, plus(successes, operation), reversals, marks);
+    boolean isKnown =
+        successes.contains(operation.reference)
+            || (reversals.contains(operation.reference) && marks.contains(Mark.REVERSED));
+    boolean isLate = !isKnown && marks.contains(Mark.DOUBTED_BY_FAILOVER);
+    Told told =
+        new Told(canceled, startTime, processing, plus(successes, operation), reversals, marks);
+    return isLate ? told.with(Mark.REPORTED_LATE, true) : told;
   }
 
   Told withReversal(Operation operation) {
