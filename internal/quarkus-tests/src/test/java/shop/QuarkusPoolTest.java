@@ -182,7 +182,8 @@ class QuarkusPoolTest {
         inBackground(
             () -> {
               do {
-                query("select pg_sleep(0.05)");
+                // Reading a void column takes another query, whose SQLSTATE jOOQ would hide.
+                query("select 1 from pg_sleep(0.05)");
               } while (!hasEnded.get());
             });
     try {
