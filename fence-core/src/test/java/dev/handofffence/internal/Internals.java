@@ -8,7 +8,7 @@ import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.claim.Leases;
 import dev.handofffence.internal.claim.NextState;
 import dev.handofffence.internal.claim.Reviews;
-import dev.handofffence.internal.lifecycle.JobKey;
+import dev.handofffence.internal.jobs.JobKey;
 import dev.handofffence.internal.store.Claim;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.StoreIdentity;

@@ -1,8 +1,8 @@
 package dev.handofffence.internal.claim;
 
+import dev.handofffence.internal.jobs.JobKey;
 import dev.handofffence.internal.lifecycle.Cause;
 import dev.handofffence.internal.lifecycle.Exit;
-import dev.handofffence.internal.lifecycle.JobKey;
 import dev.handofffence.internal.store.Claim;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;

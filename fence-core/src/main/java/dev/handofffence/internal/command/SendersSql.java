@@ -29,8 +29,8 @@ import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Reads what is known about the workers that may have run an attempt of a job. {@link
- * Lookup.Sender#mayStillSend} decides whether one of them can still send.
+ * Reads what is known about the workers that may have run an attempt of a job. {@link Lookup}
+ * decides whether one of them can still send.
  */
 public final class SendersSql {
 

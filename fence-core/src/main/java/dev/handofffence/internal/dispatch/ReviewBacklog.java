@@ -2,7 +2,7 @@ package dev.handofffence.internal.dispatch;
 
 import static dev.handofffence.generated.Tables.DISPATCH_QUEUE;
 
-import dev.handofffence.internal.lifecycle.JobKey;
+import dev.handofffence.internal.jobs.JobKey;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;

@@ -7,7 +7,7 @@ import dev.handofffence.WorkRequest;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.jdbc.OwnTransaction;
 import dev.handofffence.internal.jdbc.SqlFunction;
-import dev.handofffence.internal.lifecycle.OrderingSql;
+import dev.handofffence.internal.jobs.OrderingSql;
 import dev.handofffence.internal.log.FailureLog;
 import dev.handofffence.internal.sql.NamedSavepoint;
 import dev.handofffence.internal.store.StoreIdentity;

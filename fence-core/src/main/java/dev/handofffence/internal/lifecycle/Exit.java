@@ -1,5 +1,6 @@
 package dev.handofffence.internal.lifecycle;
 
+import dev.handofffence.internal.ledger.Fact;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -6,6 +6,7 @@ import dev.handofffence.Effect;
 import dev.handofffence.LookupDelay;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
+import dev.handofffence.internal.ledger.Fact;
 import dev.handofffence.operator.SuspendReason;
 import java.time.Duration;
 import java.time.Instant;

@@ -2,12 +2,14 @@ package dev.handofffence.internal.lifecycle;
 
 import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
-import static dev.handofffence.internal.lifecycle.Fact.Source.APPLICATION;
-import static dev.handofffence.internal.lifecycle.Fact.Source.RECONCILER;
+import static dev.handofffence.internal.ledger.Fact.Source.APPLICATION;
+import static dev.handofffence.internal.ledger.Fact.Source.RECONCILER;
 
 import dev.handofffence.LookupDelay;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
+import dev.handofffence.internal.ledger.Declaration;
+import dev.handofffence.internal.ledger.Fact;
 import dev.handofffence.internal.lifecycle.LaggingProvider.Payment;
 import dev.handofffence.operator.WorkConflict;
 import java.time.Duration;
@@ -237,7 +239,7 @@ final class LaggingHistory {
       Change change = job.change(cause);
       if (!change.isEmpty()) {
         job = job.write(change);
-        commits.add(new Commit(job, change.conflicts, List.of()));
+        commits.add(new Commit(job, change.conflicts(), List.of()));
       }
     }
   }

@@ -1,7 +1,9 @@
-package dev.handofffence.internal.lifecycle;
+package dev.handofffence.internal.jobs;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
+import dev.handofffence.internal.ledger.Fact;
+import dev.handofffence.internal.lifecycle.Job;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;

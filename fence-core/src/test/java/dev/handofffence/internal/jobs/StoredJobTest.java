@@ -1,4 +1,4 @@
-package dev.handofffence.internal.lifecycle;
+package dev.handofffence.internal.jobs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,8 +8,17 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Declarations;
 import dev.handofffence.fixture.RowLocks;
 import dev.handofffence.fixture.Store;
-import dev.handofffence.internal.lifecycle.Fact.Kind;
-import dev.handofffence.internal.lifecycle.Fact.Source;
+import dev.handofffence.internal.ledger.Declaration;
+import dev.handofffence.internal.ledger.Fact;
+import dev.handofffence.internal.ledger.Fact.Kind;
+import dev.handofffence.internal.ledger.Fact.Source;
+import dev.handofffence.internal.ledger.Permit;
+import dev.handofffence.internal.lifecycle.Cause;
+import dev.handofffence.internal.lifecycle.Change;
+import dev.handofffence.internal.lifecycle.Exit;
+import dev.handofffence.internal.lifecycle.Job;
+import dev.handofffence.internal.lifecycle.JobRow;
+import dev.handofffence.internal.lifecycle.MemoryJob;
 import dev.handofffence.internal.store.ScopeKey;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -67,14 +76,14 @@ class StoredJobTest {
     apply(
         new Cause.Reported(
             Fact.reported(Kind.APPLIED, Source.APPLICATION, "op_2", null, new byte[] {'x'})));
-    apply(ended(read().row.generation, Exit.SUCCEEDED, "op_2"));
+    apply(ended(read().row().generation, Exit.SUCCEEDED, "op_2"));
     store.database.execute("DELETE FROM durable.completion_event"); // the callback has run
     apply(new Cause.Reported(Fact.reported(Kind.REJECTED, Source.APPLICATION, "op_2", "no", null)));
-    assertThat(read().row.yesReported).isTrue();
-    assertThat(read().context.awaitsCallback()).isTrue();
+    assertThat(read().row().yesReported).isTrue();
+    assertThat(new MemoryJob(read()).context().awaitsCallback()).isTrue();
 
     apply(new Cause.Resolved(Fact.reported(Kind.APPLIED, Source.OPERATOR, null, null, null)));
-    assertThat(read().context.awaitsCallback()).isFalse();
+    assertThat(new MemoryJob(read()).context().awaitsCallback()).isFalse();
   }
 
   @Test
@@ -85,7 +94,7 @@ class StoredJobTest {
     apply(ended(1, Exit.PENDING, "op_1"));
     apply(ended(2, Exit.SUCCEEDED, "op_1"));
 
-    JobRow row = read().row;
+    JobRow row = read().row();
 
     assertThat(row.state.isTerminal()).isTrue();
     assertThat(row.deadline).isEqualTo("2200-01-01T00:00:00Z");
@@ -105,7 +114,7 @@ class StoredJobTest {
         """
             .formatted(format));
 
-    assertThat(read().facts.unmatched().values())
+    assertThat(read().facts().unmatched().values())
         .map(fact -> fact.result() != null)
         .containsExactly(hasResult);
   }
@@ -141,7 +150,7 @@ class StoredJobTest {
 
     failOver();
 
-    Declaration loss = read().ledger().requests.openLosses().get(0).declared();
+    Declaration loss = new MemoryJob(read()).ledger().requests().openLosses().get(0).declared();
     assertThat(loss.destination() + " " + loss.safety() + " " + loss.window()).isEqualTo(expected);
   }
 
@@ -190,9 +199,9 @@ class StoredJobTest {
 
     Job job = read();
 
-    assertThat(job.facts.permits()).map(Permit::handedOff).containsExactly(true, false);
-    assertThat(job.context.route()).isNull();
-    assertThat(job.facts.unmatched()).isEmpty();
+    assertThat(job.facts().permits()).map(Permit::handedOff).containsExactly(true, false);
+    assertThat(new MemoryJob(job).context().route()).isNull();
+    assertThat(job.facts().unmatched()).isEmpty();
   }
 
   @ParameterizedTest
@@ -210,7 +219,7 @@ class StoredJobTest {
         """
             .formatted(contract.name(), hasReconciler));
 
-    assertThat(read().context.hasReconciler()).isEqualTo(hasReconciler);
+    assertThat(new MemoryJob(read()).context().hasReconciler()).isEqualTo(hasReconciler);
   }
 
   private Cause ended(int generation, Exit exit, @Nullable String reference) throws SQLException {
@@ -219,7 +228,7 @@ class StoredJobTest {
         generation,
         WORKER,
         /* isOfActiveEpoch= */ true,
-        read().ledger().present(),
+        new MemoryJob(read()).ledger().present(),
         exit,
         exit == Exit.SUCCEEDED ? null : "code",
         null,
@@ -234,14 +243,14 @@ class StoredJobTest {
       change = Jobs.apply(owner, Jobs.lock(owner, JobKey.of(SCOPE, work)).orElseThrow(), cause);
       owner.commit();
     }
-    Job expected = new MemoryJob(change.job).write(change).job();
+    Job expected = new MemoryJob(change.job()).write(change).job();
     Job stored = read();
 
-    assertThat(stored.facts)
+    assertThat(stored.facts())
         .as("after %s", cause)
         .usingRecursiveComparison()
         .ignoringFields("permits.owner", "permits.report.result")
-        .isEqualTo(expected.facts);
+        .isEqualTo(expected.facts());
     // The rules derive the first three again, and the others end with the dispatch row.
     List<String> ignored = new ArrayList<>(List.of("maySend", "hasOutcome", "reference"));
     if (stored.isFinished()) {
@@ -251,13 +260,14 @@ class StoredJobTest {
               store.dispatch(
                   work,
                   "concat_ws(' ', may_send::text, has_outcome::text, coalesce(reference, 'null'))"))
-          .isEqualTo("%s %s %s", change.row.maySend, change.row.hasOutcome, change.row.reference);
+          .isEqualTo(
+              "%s %s %s", change.row().maySend, change.row().hasOutcome, change.row().reference);
     }
-    assertThat(stored.row)
+    assertThat(stored.row())
         .as("after %s", cause)
         .usingRecursiveComparison()
         .ignoringFields(ignored.toArray(String[]::new))
-        .isEqualTo(expected.row);
+        .isEqualTo(expected.row());
   }
 
   private Job read() throws SQLException {

@@ -1,4 +1,4 @@
-package dev.handofffence.internal.lifecycle;
+package dev.handofffence.internal.ledger;
 
 import java.util.List;
 
@@ -8,10 +8,10 @@ import java.util.List;
  * @param hasSingleOrigin whether requests can have created the operation, and cannot have created a
  *     second one
  */
-record Reversal(Fact report, boolean hasSingleOrigin) {
+public record Reversal(Fact report, boolean hasSingleOrigin) {
 
   /** Whether a request can have created nothing but the reversed operation. */
-  boolean accountsFor(Request request) {
+  public boolean accountsFor(Request request) {
     return hasSingleOrigin && request.canBeOriginOf(report);
   }
 

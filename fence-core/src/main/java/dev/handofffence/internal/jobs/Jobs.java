@@ -1,6 +1,10 @@
-package dev.handofffence.internal.lifecycle;
+package dev.handofffence.internal.jobs;
 
 import dev.handofffence.WorkState;
+import dev.handofffence.internal.lifecycle.Cause;
+import dev.handofffence.internal.lifecycle.Change;
+import dev.handofffence.internal.lifecycle.Job;
+import dev.handofffence.internal.lifecycle.Transition;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
@@ -106,7 +110,7 @@ public final class Jobs {
     List<Change> writes = changes.stream().filter(change -> !change.isEmpty()).toList();
     if (!writes.isEmpty()) {
       RoundTrip roundTrip = JobSql.write(JobSql.acceptAll(new RoundTrip(), writes), writes);
-      if (writes.stream().anyMatch(change -> change.row.is(WorkState.READY))) {
+      if (writes.stream().anyMatch(change -> change.row().is(WorkState.READY))) {
         roundTrip.add(Script.of(WakeSql.NOTIFY_IF_IDLE), new Binds());
       }
       roundTrip.send(transaction);
@@ -135,14 +139,14 @@ public final class Jobs {
   }
 
   private static void log(Change change) {
-    if (change.recoversLease) {
+    if (change.recoversLease()) {
       LOG.warn(
           "Job {} was recovered from worker {}, whose lease had expired (lost leases: {})",
           change.workId(),
-          change.job.row.leaseOwner,
-          change.row.lostLeases);
+          change.job().row().leaseOwner,
+          change.row().lostLeases);
     }
-    for (Change.Conflict conflict : change.conflicts) {
+    for (Change.Conflict conflict : change.conflicts()) {
       LOG.error(
           "Job {} has conflicting evidence ({}). Run `fence conflicts list`.",
           change.workId(),

@@ -1,4 +1,4 @@
-package dev.handofffence.internal.lifecycle;
+package dev.handofffence.internal.jobs;
 
 import static dev.handofffence.generated.Tables.CALLBACK;
 import static dev.handofffence.internal.sql.Conditions.isNotTrue;

@@ -1,6 +1,6 @@
-package dev.handofffence.internal.lifecycle;
+package dev.handofffence.internal.ledger;
 
-import static dev.handofffence.internal.lifecycle.Fact.any;
+import static dev.handofffence.internal.ledger.Lists.any;
 
 import java.util.List;
 import java.util.Objects;
@@ -20,24 +20,24 @@ import org.jspecify.annotations.Nullable;
  * @param rejections the reported rejections, unless the operation was reopened afterward
  * @param isOpen whether the operation was accepted, and its outcome is missing
  */
-record Operation(
+public record Operation(
     @Nullable String reference,
     List<Request> attempts,
     List<Fact> successes,
     List<Fact> rejections,
     boolean isOpen) {
 
-  boolean hasSuccess() {
+  public boolean hasSuccess() {
     return !successes.isEmpty();
   }
 
   /** Whether an attempt has named the operation as its own, or has reported it without a name. */
-  boolean isOfAttempt() {
+  public boolean isOfAttempt() {
     return !attempts.isEmpty();
   }
 
   /** Whether this is the same operation in another ledger of the job. */
-  boolean isSameAs(Operation other) {
+  public boolean isSameAs(Operation other) {
     return Objects.equals(reference, other.reference)
         && (reference != null || successes.equals(other.successes));
   }

@@ -1,10 +1,12 @@
-package dev.handofffence.internal.lifecycle;
+package dev.handofffence.internal.jobs;
 
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.generated.Tables.WORK_STATE;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
 
+import dev.handofffence.internal.lifecycle.Answer;
+import dev.handofffence.internal.lifecycle.Job;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.Results;

@@ -1,4 +1,4 @@
-package dev.handofffence.internal.lifecycle;
+package dev.handofffence.internal.jobs;
 
 import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.when;
@@ -6,6 +6,7 @@ import static org.jooq.impl.DSL.when;
 import dev.handofffence.generated.Routines;
 import dev.handofffence.generated.routines.AppendJobs;
 import dev.handofffence.generated.routines.LockOrderingKeys;
+import dev.handofffence.internal.lifecycle.Change;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.FunctionCall;
@@ -85,14 +86,14 @@ public final class OrderingSql {
   /** Returns the finished jobs that the changes reopen, in their earlier order. */
   static List<OrderedJob> reopened(List<Change> changes) {
     return changes.stream()
-        .filter(change -> change.job.row.orderingKey != null)
-        .filter(change -> change.job.isFinished() && !change.row.state.isTerminal())
-        .sorted(Comparator.comparingLong(change -> change.job.row.orderingPosition))
+        .filter(change -> change.job().row().orderingKey != null)
+        .filter(change -> change.job().isFinished() && !change.row().state.isTerminal())
+        .sorted(Comparator.comparingLong(change -> change.job().row().orderingPosition))
         .map(
             change ->
                 new OrderedJob(
-                    change.job.identity.scopeKey(),
-                    Objects.requireNonNull(change.job.row.orderingKey),
+                    change.job().identity().scopeKey(),
+                    Objects.requireNonNull(change.job().row().orderingKey),
                     change.workId()))
         .toList();
   }

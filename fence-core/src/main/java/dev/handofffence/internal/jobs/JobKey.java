@@ -1,4 +1,4 @@
-package dev.handofffence.internal.lifecycle;
+package dev.handofffence.internal.jobs;
 
 import java.util.List;
 import java.util.UUID;
