@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import javax.sql.DataSource;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
@@ -49,10 +48,6 @@ final class Harness implements AutoCloseable {
 
   List<Library> libraries() {
     return database.libraries();
-  }
-
-  DataSource dataSource() {
-    return database.pool;
   }
 
   /**
@@ -133,7 +128,8 @@ final class Harness implements AutoCloseable {
         awaitEach(others, workers, this::hasFinalStatus);
         workers.shutDown();
       } else {
-        progress.begin("running the other " + perStrategy(blocked) + " up to their faults");
+        progress.begin(
+            "running the other " + perStrategy(blocked) + " until just before their workers fail");
         // One library at a time, so that an attempt with a fixed timeout need not wait for slow
         // polls.
         for (List<TrackedPayment> payments : blockedByLibrary) {
@@ -203,17 +199,12 @@ final class Harness implements AutoCloseable {
     }
   }
 
-  /** Returns workers for a few payments. They have not been started. */
-  WorkerProcesses newWorkers(List<Class<? extends Library>> libraries) {
-    return new WorkerProcesses(database, provider.url(), SPARE_THREADS, libraries);
-  }
-
-  TrackedPayment newPayment(Strategy strategy, Scenario scenario) {
+  private TrackedPayment newPayment(Strategy strategy, Scenario scenario) {
     Payment payment = new Payment(++lastId, strategy.library(), strategy.style(), scenario);
     return provider.track(payment, this::applyChange);
   }
 
-  void enqueue(TrackedPayment tracked) {
+  private void enqueue(TrackedPayment tracked) {
     database.enqueue(tracked.payment);
   }
 
@@ -221,14 +212,13 @@ final class Harness implements AutoCloseable {
     database.applyChange(tracked.payment, () -> tracked.isRevoked = true);
   }
 
-  boolean hasFinalStatus(TrackedPayment tracked) {
+  private boolean hasFinalStatus(TrackedPayment tracked) {
     return database.finalStatus(tracked.payment).isPresent();
   }
 
-  Result result(TrackedPayment tracked) {
+  private Result result(TrackedPayment tracked) {
     Status status = database.finalStatus(tracked.payment).orElseThrow();
-    return new Result(
-        tracked.payment, tracked.charges(), tracked.isChargedLate, status, tracked.decision);
+    return new Result(tracked.payment, tracked.charges(), tracked.isChargedLate, status);
   }
 
   /**
@@ -254,7 +244,7 @@ final class Harness implements AutoCloseable {
     }
   }
 
-  void awaitEach(
+  private void awaitEach(
       List<TrackedPayment> payments, WorkerProcesses workers, Predicate<TrackedPayment> isDone) {
     for (int done = 0; done < payments.size(); done++) {
       TrackedPayment tracked = payments.get(done);

@@ -62,10 +62,6 @@ public record ProviderClient(String url) {
     post(payment, "reach/" + point);
   }
 
-  void reportDecision(int payment, String decision) {
-    post(payment, "decided/" + decision);
-  }
-
   void reportAttemptFinished(int payment) {
     post(payment, "finished");
   }

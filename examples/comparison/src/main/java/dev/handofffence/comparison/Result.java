@@ -6,12 +6,10 @@ import dev.handofffence.comparison.Scenario.Change;
  * The final outcome of a payment.
  *
  * @param charges the number of charges in the provider's ledger
- * @param isLate whether a charge followed the commit of a withdrawal, disabling or cancellation
+ * @param isLate whether a charge followed the commit of a revocation, disabling or cancellation
  * @param status what the application and its library have recorded
- * @param decision the result of the last handoff: {@code prepared}, {@code denied} or the code of a
- *     refusal; empty for other libraries
  */
-record Result(Payment payment, int charges, boolean isLate, Status status, String decision) {
+record Result(Payment payment, int charges, boolean isLate, Status status) {
 
   enum Status {
     PAID,

@@ -1,16 +1,13 @@
 package dev.handofffence.comparison;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.comparison.Result.Status;
 import dev.handofffence.comparison.Scenario.Fault;
 import dev.handofffence.comparison.Scenario.Point;
-import dev.handofffence.console.ConsoleServer;
 import dev.handofffence.testing.PostgresServer;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,10 +19,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Runs the quickstart demo and checks its results and output. */
-@Tag("slow")
+/** Runs the four strategies, and checks the results, the output and the documented table. */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
-class QuickstartTest {
+class FourStrategiesTest {
 
   private static final List<String> TABLE =
       List.of(
@@ -35,6 +31,7 @@ class QuickstartTest {
           "Handoff Fence waits until a charge is listed 180 0 0 20");
 
   @Test
+  @Tag("slow")
   void workerThatExits_endsTheRunAtOnceWithTheStepAndTheReason() throws IOException {
     Consumer<String> killWorkers =
         step -> {
@@ -57,18 +54,13 @@ class QuickstartTest {
   }
 
   @Test
-  void showsOnePaymentThreeDecisionsAndTheDocumentedCounts() throws IOException {
+  @Tag("nightly")
+  void table_hasTheDocumentedCounts() throws IOException {
     List<String> lines = new CopyOnWriteArrayList<>();
     try (PostgresServer server = PostgresServer.startForDemo();
         Progress progress = new Progress(lines::add, Duration.ofSeconds(5));
-        Harness harness = new Harness(server, Quickstart.LIBRARIES, progress)) {
-      Quickstart quickstart = new Quickstart(harness, lines::add);
-
-      // If a lease renewal notices the disabled tenant before the handoff, it cancels the attempt.
-      assertThat(new FirstPayments(harness, lines::add).show())
-          .extracting(Result::decision)
-          .isIn(List.of("prepared", "denied", "DUR107"), List.of("prepared", "denied", "canceled"));
-      List<Result> results = quickstart.showFaults();
+        Harness harness = new Harness(server, FourStrategies.LIBRARIES, progress)) {
+      List<Result> results = new FourStrategies(harness, lines::add).show();
 
       assertThat(results)
           .allMatch(r -> r.status() == (r.charges() == 0 ? Status.NEEDS_OPERATOR : Status.PAID));
@@ -78,22 +70,10 @@ class QuickstartTest {
           .containsOnly(
               Scenario.of(Fault.KILL, Point.AFTER_SEND),
               Scenario.of(Fault.LONG_LAG, Point.AFTER_SEND));
-      try (ConsoleServer console = Main.serveConsole(harness);
-          InputStream page = Main.jobsPage(console).toURL().openStream()) {
-        assertThat(new String(page.readAllBytes(), UTF_8)).contains("charge-reconciler");
-      }
     }
     assertThat(String.join("\n", lines).replaceAll(" +", " "))
         .containsSubsequence(
-            "process is killed. 1 unknown",
-            "does not send again. 1",
-            "lists the charge. 1 yes",
-            "has succeeded, and the shop has booked order-1 as paid",
-            "nothing changed cleared to send 1",
-            "authorization denied by the shop's check 0",
-            "tenant refused by the library 0",
-            "running 160 of the 200 payments",
-            "killing the workers with these 40 in flight")
+            "running 160 of the 200 payments", "killing the workers with these 40 in flight")
         .containsSubsequence(TABLE)
         .doesNotContain("missed their time limits");
     assertThat(lines).filteredOn(line -> !line.isEmpty()).doesNotHaveDuplicates();

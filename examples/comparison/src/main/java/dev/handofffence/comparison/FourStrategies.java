@@ -3,29 +3,27 @@ package dev.handofffence.comparison;
 import dev.handofffence.comparison.Result.Status;
 import dev.handofffence.comparison.Scenario.Fault;
 import dev.handofffence.comparison.Scenario.Point;
+import dev.handofffence.testing.PostgresServer;
+import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * The demo that {@code mvn -Pquickstart} runs. After the {@link FirstPayments}, it runs 200
- * payments with crashes and late listings, and counts the charges of Handoff Fence and
- * db-scheduler.
+ * Runs 200 payments with crashes and late listings, and counts the charges of Handoff Fence and
+ * db-scheduler. The command is {@code mvn -q compile -Pstrategies -pl :comparison -am}.
  */
-record Quickstart(Harness harness, Consumer<String> out) {
+public final class FourStrategies {
 
   static final List<Class<? extends Library>> LIBRARIES =
-      List.of(
-          FenceLibrary.class,
-          FenceLibrary.ShortLease.class,
-          FenceLibrary.RulingOut.class,
-          DbSchedulerLibrary.class);
+      List.of(FenceLibrary.class, FenceLibrary.RulingOut.class, DbSchedulerLibrary.class);
 
-  static final String ADVICE =
-      "On a slow machine, give the workers more time: mvn -q -Pquickstart \"-Dcomparison.lease="
+  private static final String ADVICE =
+      "On a slow machine, give the workers more time: add \"-Dcomparison.lease="
           + Library.LEASE.multipliedBy(3).toSeconds()
-          + '"';
+          + "\" to the command.";
 
   private static final String UNLESS_LISTED = " sends again unless a charge is listed";
   private static final List<Row> ROWS =
@@ -46,16 +44,45 @@ record Quickstart(Harness harness, Consumer<String> out) {
     }
   }
 
-  List<Result> showFaults() {
+  private final Harness harness;
+  private final Consumer<String> out;
+
+  FourStrategies(Harness harness, Consumer<String> out) {
+    this.harness = harness;
+    this.out = out;
+  }
+
+  /**
+   * Prints the table, using a temporary database.
+   *
+   * @param args unused
+   */
+  public static void main(String[] args) throws IOException {
+    System.out.println("Starting a temporary PostgreSQL database ...");
+    try (PostgresServer server = PostgresServer.startForDemo();
+        Progress progress =
+            new Progress(step -> System.out.println("   ... " + step), Duration.ofSeconds(10));
+        Harness harness = new Harness(server, LIBRARIES, progress)) {
+      new FourStrategies(harness, System.out::println).show();
+    } catch (GaveUpException e) {
+      System.err.println(ADVICE);
+      System.err.println("To see the workers' logs, set the environment variable WORKER_LOG=warn.");
+      throw e;
+    }
+  }
+
+  List<Result> show() {
     out.accept(
         """
 
-        3. Four strategies for an unknown result, on Handoff Fence and on db-scheduler, a general job queue.
-           Each runs %1$s payments, at a provider that does not recognize a repeated request.
-           Crashes: killing the workers interrupts %5$s payments, %2$s at each of four points: before the
-           check, after the check, just before the request is sent, and after the charge.
-           Late listings: %2$s other requests time out after the card was charged. The provider
-           promises to list each charge within %3$s s, but takes %4$s s or more for these.
+        Four strategies for a payment whose result is unknown, on Handoff Fence and on db-scheduler, a
+        general-purpose job queue. Each runs %1$s payments, at a provider that executes every request, even
+        a repeated one. The provider also has a list of its charges, which a job can search.
+
+           - Crashes interrupt %5$s payments, %2$s at each of four points: before the authorization is checked,
+             after that check, just before the request is sent, and after the charge.
+           - %2$s other requests time out after the charge. The provider promises to list each charge within
+             %3$s s, but takes %4$s s or more for these. The table calls this a late listing.
         """
             .formatted(
                 PAYMENTS,
@@ -69,15 +96,12 @@ record Quickstart(Harness harness, Consumer<String> out) {
     out.accept(
         """
 
-        What Handoff Fence prevents: a charge that was withdrawn before the check, and a second charge.
-        Asking the provider is enough for these crashes, with either library. Only waiting, as in the
-        last row, also prevents the second charge after a late listing.
+        Searching the list is enough for these crashes, with either library. Only waiting, as in the last
+        row, also prevents the second charge after a late listing. But if a worker crashes between the check
+        and the request, no charge is ever listed, so that payment waits until a person decides.
 
-        What it costs: if a worker crashes between the check and the request, no charge is ever listed.
-        Such a payment stays unknown and unpaid until a person decides, as in the last column.
-        Under full load, payments also run at about half of db-scheduler's rate (docs/performance.md).
-        Other libraries do better under some faults (docs/comparison.md).""");
-    long disturbed = results.stream().filter(Quickstart::isDisturbedByTheMachine).count();
+        docs/comparison.md has more faults and more libraries, some of which do better.""");
+    long disturbed = results.stream().filter(FourStrategies::isDisturbedByTheMachine).count();
     if (disturbed > 0) {
       out.accept("\nWorkers missed their time limits, so " + disturbed + " payments without an");
       out.accept("injected fault were charged twice or wait for an operator.");
