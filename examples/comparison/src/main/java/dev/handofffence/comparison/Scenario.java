@@ -88,7 +88,7 @@ public record Scenario(Fault fault, Point point, Change change, boolean honorsKe
   public enum Change {
     NONE,
     /** The customer revokes the authorization for the payment. */
-    CUSTOMER_WITHDRAWS,
+    CUSTOMER_REVOKES,
     TENANT_DISABLED,
     /** The application cancels the job through its library. */
     CANCELED,
