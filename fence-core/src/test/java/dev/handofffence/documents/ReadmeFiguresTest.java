@@ -29,7 +29,7 @@ class ReadmeFiguresTest {
     assertThat(readme).contains("injects " + FAULTS + " faults");
     List<List<String>> table = tableAfter("## Under faults", readme);
 
-    assertThat(table.get(0)).endsWith("Charged twice", "Wrong outcomes", "Need an operator");
+    assertThat(table.get(0)).endsWith("Charged twice", "Wrong outcomes", "Need a person");
     assertThat(table)
         .filteredOn(row -> row.get(0).contains(library) && row.get(1).equals(answer))
         .map(row -> row.subList(2, row.size()))
