@@ -19,14 +19,15 @@ import java.util.function.Consumer;
  */
 record Stories(Simulation simulation, Consumer<String> out) {
 
-  private static final String ROW = "   %-66s%-15s%s";
+  private static final String ROW = "   %-66s%-10s%s";
 
   void introduce() {
     out.accept(
         """
 
-        A shop charges cards through a simulated payment provider, which executes every request, even a
-        repeated one. Each payment is a job in Handoff Fence, and a separate process, the worker, runs it.
+        Handoff Fence is a job queue for calls that cannot be undone. Here, a shop uses it to charge cards.
+        Each payment is a job, and a separate process, the worker, runs it. The simulated payment provider
+        has no idempotency keys, so it charges the card again if a request is repeated.
         The demo shortens the library's timeouts, so that you wait only a few seconds after each crash.""");
   }
 
@@ -58,9 +59,9 @@ record Stories(Simulation simulation, Consumer<String> out) {
     out.accept(
         """
 
-        2. Something changes after the worker has started the job.
-           Right before each request, one database transaction checks that the job may still run and that
-           the customer still authorizes the charge. Each row is another payment.""");
+        2. Three more payments start, and two of them are called off just before their request.
+           Right before each request, one database transaction checks that the job was not canceled, and
+           runs the shop's own query to see whether the customer still authorizes the charge.""");
     showHeader();
     change("Nothing changes", order -> {});
     change("The customer revokes the authorization", simulation.shop::revokeAuthorization);
@@ -118,14 +119,15 @@ record Stories(Simulation simulation, Consumer<String> out) {
   /** Does through the API what the console's choice "The effect did not happen" does. */
   void playTheOperator(String order) {
     explain(
-        "The demo now plays that person. The provider's support confirms that it got no request.");
+        "The demo now plays that person. The provider's support confirms that it got no request,\n"
+            + "and the person records that answer. Only now may the job run again.");
     showHeader();
     simulation.operator.resolve(
         WorkFilter.byKey(order),
         Evidence.ruledOut(),
         AuditInfo.reason("the provider confirms that it got no request").actor("demo"));
     awaitEnd(order);
-    showRow("The person records that answer, and the job runs again.", order);
+    showRow("The job runs again, and sends the request.", order);
     showStatus(order);
   }
 
@@ -134,18 +136,18 @@ record Stories(Simulation simulation, Consumer<String> out) {
         """
 
         What Handoff Fence prevents
-           - A second charge after a crash (part 1).
-           - A charge that was revoked or canceled before the check (part 2).
+           - An automatic retry that charges the card twice (part 1).
+           - A charge that was revoked or canceled before the check (part 2). A later revocation is too late.
 
         What that costs
-           - After some crashes, a payment stays unpaid until a person decides (part 3). A queue that simply
-             runs the job again would have completed this payment without help.
-           - Database work. Under full load, Handoff Fence runs about half as many payments per second as
-             a general-purpose job queue (docs/performance.md).
+           - Without idempotency keys, a crash or a timeout can leave a payment unpaid until a person decides
+             (part 3). A queue that simply runs the job again would have completed this one without help.
+           - Database work. In our benchmark, Handoff Fence runs about half as many payments per second as
+             db-scheduler, a general-purpose job queue (docs/performance.md).
 
         To make the decision of part 3 yourself, in the web console:
            mvn -q -Pquickstart -Dconsole
-        To compare Handoff Fence with a general-purpose job queue over 200 payments (docs/comparison.md):
+        To compare Handoff Fence with db-scheduler over 200 payments (docs/comparison.md):
            mvn -q compile -Pstrategies -pl :comparison -am""");
   }
 
@@ -168,8 +170,8 @@ record Stories(Simulation simulation, Consumer<String> out) {
 
   void showHeader() {
     out.accept("");
-    out.accept(ROW.formatted("", "Charges at", "Handoff Fence:"));
-    out.accept(ROW.formatted("", "the provider", "was it charged?"));
+    out.accept(ROW.formatted("", "Actual", "Does the library say"));
+    out.accept(ROW.formatted("", "charges", "that it was charged?"));
   }
 
   void showRow(String event, String order) {

@@ -61,7 +61,7 @@ class QuickstartTest {
             "does not send the request. 1 unknown",
             "finds the charge. 1 yes",
             "shows the order as paid",
-            "2. Something changes",
+            "2. Three more payments start",
             "Nothing changes: the check passes. 1 yes",
             "revokes the authorization: the check fails. 0 no",
             "cancels the job: the check fails. 0 no",
@@ -69,7 +69,7 @@ class QuickstartTest {
             "the worker is killed. 0 unknown",
             "does not send the request. 0 unknown",
             "finds no charge. 0 unknown",
-            "the job runs again. 1 yes",
+            "runs again, and sends the request. 1 yes",
             "shows the order as paid",
             "mvn -q -Pquickstart -Dconsole")
         .endsWith(COMPARISON);
