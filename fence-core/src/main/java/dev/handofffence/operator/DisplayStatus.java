@@ -46,6 +46,15 @@ public enum DisplayStatus {
     return state;
   }
 
+  /**
+   * {@return whether jobs with this status are unfinished, and expected to continue without an
+   * operator} Such a job can still {@linkplain WorkView#needsAttention need attention}, for example
+   * after a day of retries.
+   */
+  public boolean isInProgress() {
+    return !state.isTerminal() && this != NEEDS_ATTENTION;
+  }
+
   /** {@return whether jobs with this status count toward the {@link WorkStatistics#backlog}} */
   public boolean isInBacklog() {
     return this == QUEUED || this == RETRYING || this == CHECKING;

@@ -124,9 +124,9 @@ final class AvailableActions {
   private String reason(Problem problem) {
     return switch (problem) {
       case EVIDENCE_REQUIRED ->
-          work.needsAttention()
-              ? "It could repeat the effect, so record the outcome first."
-              : "It could repeat the effect.";
+          work.status().isInProgress()
+              ? "It could repeat the effect."
+              : "It could repeat the effect, so record the outcome first.";
       default -> problem.message();
     };
   }

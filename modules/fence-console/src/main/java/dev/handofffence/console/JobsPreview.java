@@ -64,8 +64,7 @@ record JobsPreview(PageContext context, CommandResult dryRun) {
   }
 
   private static Html plannedLookups(List<WorkView> jobs) {
-    return jobs.stream()
-            .anyMatch(job -> job.status() == DisplayStatus.CHECKING && !job.needsAttention())
+    return jobs.stream().anyMatch(job -> job.status() == DisplayStatus.CHECKING)
         ? Html.of(
             "<p><strong>Jobs that are checking with the provider recover by themselves.</strong></p>\n")
         : Html.EMPTY;
