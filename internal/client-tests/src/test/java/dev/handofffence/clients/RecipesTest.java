@@ -21,11 +21,13 @@ import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkState;
 import dev.handofffence.test.FenceTest;
 import dev.handofffence.test.ProviderProxy;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import software.amazon.awssdk.auth.credentials.InstanceProfileCredentialsProvider;
 import software.amazon.awssdk.services.sesv2.SesV2Client;
@@ -69,7 +71,6 @@ final class RecipesTest extends StubbedProviders {
     var job = transfer(RestClientRecipe.client(proxy.url(), TIMEOUT));
     verify(job);
     assertMapsErrors(job);
-    assertChecked(job);
   }
 
   @Test
@@ -84,7 +85,6 @@ final class RecipesTest extends StubbedProviders {
     var job = FeignRecipe.transfer(FeignRecipe.client(proxy.url(), TIMEOUT));
     verify(job);
     assertMapsErrors(job);
-    assertChecked(job);
   }
 
   @Test
@@ -93,7 +93,6 @@ final class RecipesTest extends StubbedProviders {
     var job = text(TwilioRecipe.client("AC1", "token"));
     verify(job);
     assertMapsErrors(job);
-    assertChecked(job);
   }
 
   @Test
@@ -154,7 +153,6 @@ final class RecipesTest extends StubbedProviders {
     proxy.dropResponse();
     assertThat(run(job, error(422)).effect()).isEqualTo(Effect.UNKNOWN);
     assertMapsErrors(job);
-    assertChecked(job);
   }
 
   static List<ResponseDefinitionBuilder> outages() {
@@ -193,6 +191,89 @@ final class RecipesTest extends StubbedProviders {
             .overrideConfiguration(AwsRecipe.sendOnce(TIMEOUT))
             .build()) {
       assertOnlyALostResponseIsAmbiguous(AwsRecipe.text(sns), "/latest/.*", outage, "/");
+    }
+  }
+
+  /** Each recipe, with the effect that it reports after a failure to connect. */
+  enum Recipe {
+    JDK(Effect.NO),
+    REST_CLIENT(Effect.NO),
+    WEB_CLIENT(Effect.NO),
+    FEIGN(Effect.NO),
+    TWILIO(Effect.NO),
+    AWS(Effect.NO),
+    PAYPAL(Effect.NO),
+    /** The SDK repeats a request after a 503. */
+    ADYEN(Effect.UNKNOWN),
+    /** The SDK follows redirects. */
+    BRAINTREE(Effect.UNKNOWN);
+
+    final Effect withoutConnection;
+
+    Recipe(Effect withoutConnection) {
+      this.withoutConnection = withoutConnection;
+    }
+  }
+
+  private WorkDefinition<String, String> jobOf(Recipe recipe) {
+    proxy.exempt(request -> request.path().equals("/v1/oauth2/token"));
+    return switch (recipe) {
+      case JDK -> JdkRecipe.transfer(url, TIMEOUT);
+      case REST_CLIENT -> transfer(RestClientRecipe.client(url, TIMEOUT));
+      case WEB_CLIENT -> WebClientRecipe.transfer(WebClientRecipe.client(url, TIMEOUT));
+      case FEIGN -> FeignRecipe.transfer(FeignRecipe.client(url, TIMEOUT));
+      case TWILIO -> text(TwilioRecipe.client("AC1", "token"));
+      case AWS ->
+          AwsRecipe.text(
+              aws(SnsClient.builder()).overrideConfiguration(AwsRecipe.sendOnce(TIMEOUT)).build());
+      case PAYPAL ->
+          PayPalRecipe.capture(PayPalRecipe.client(paypalBuilder(), redirectedOkHttp(), TIMEOUT));
+      case ADYEN -> AdyenRecipe.pay(adyenApi(), order -> new PaymentRequest().reference(order));
+      case BRAINTREE -> BraintreeRecipe.sell(braintreeGateway(), StubbedProviders::sale);
+    };
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void refusedConnection_isRetriedIfNothingCanHaveBeenSent(Recipe recipe) {
+    var job = jobOf(recipe);
+    if (recipe == Recipe.PAYPAL) {
+      run(job); // fetches the token, so that it is the capture that fails to connect
+    }
+    proxy.close();
+
+    assertFailedToConnect(recipe, run(job));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void nameThatDoesNotResolve_isRetriedIfNothingCanHaveBeenSent(Recipe recipe) {
+    url = "http://bank.invalid";
+
+    assertFailedToConnect(recipe, run(jobOf(recipe)));
+  }
+
+  private static void assertFailedToConnect(Recipe recipe, Work<String, String> job) {
+    assertThat(job.effect()).isEqualTo(recipe.withoutConnection);
+    // Adyen's idempotency key makes a retry safe anyway.
+    assertThat(job.state())
+        .isEqualTo(recipe == Recipe.BRAINTREE ? WorkState.SUSPENDED : WorkState.READY);
+  }
+
+  /**
+   * The provider takes a request and stops listening. A client that tries again by itself, or
+   * follows the redirect, now fails to connect.
+   */
+  @ParameterizedTest
+  @EnumSource
+  void providerThatStopsAfterTheRequest_leavesTheEffectUnknown(Recipe recipe) throws IOException {
+    for (String answer : LastRequestServer.ANSWERS) {
+      try (LastRequestServer provider = new LastRequestServer(answer)) {
+        url = provider.url();
+
+        assertThat(run(jobOf(recipe)).effect()).as(answer).isEqualTo(Effect.UNKNOWN);
+        assertThat(provider.hasTakenARequest()).as(answer).isTrue();
+      }
     }
   }
 
@@ -241,12 +322,6 @@ final class RecipesTest extends StubbedProviders {
     assertThat(run(job, error(422)).state()).isEqualTo(WorkState.FAILED);
     assertThat(run(job, error(429).withHeader("Retry-After", "30")).code()).contains("http_429");
     assertThat(run(job, error(500)).effect()).isEqualTo(Effect.UNKNOWN);
-  }
-
-  /** Only a checked client knows that a failure to connect had no effect. */
-  private void assertChecked(WorkDefinition<String, String> job) {
-    proxy.close();
-    assertThat(run(job, error(500)).code()).contains("not_sent");
   }
 
   private Work<String, String> run(
