@@ -13,7 +13,11 @@ from pg_catalog.pg_roles r
   join pg_catalog.pg_namespace n on n.nspname = 'durable'
 where r.rolcanlogin and not r.rolbypassrls
   and pg_catalog.has_database_privilege(r.oid, pg_catalog.current_database(), 'CONNECT')
-  and pg_catalog.pg_has_role(r.oid, 'pg_read_all_data', 'USAGE')
+  and (pg_catalog.pg_has_role(r.oid, 'pg_read_all_data', 'USAGE')
+    or (select pg_catalog.bool_and(pg_catalog.has_table_privilege(r.oid, c.oid, 'SELECT')
+          and not pg_catalog.has_table_privilege(r.oid, c.oid, 'INSERT, UPDATE, DELETE'))
+        from pg_catalog.pg_class c
+        where c.relnamespace = n.oid and c.relkind in ('r', 'S')))
   and not pg_catalog.pg_has_role(r.oid, n.nspowner, 'USAGE')
 order by 1
 ;

@@ -135,27 +135,54 @@ class InstallationTest {
     WorkQueue.of(sql(as(shop))).enqueueAndCommit(pay.request("order-1", "10 EUR"));
   }
 
-  @Test
-  void backupRole_isNamedByInitAndTheDoctor_untilItsFixIsApplied() throws Exception {
+  /** Before pg_read_all_data existed, a reader got its access from default privileges. */
+  @ParameterizedTest
+  @CsvSource({"INIT_WITH_APPLICATION, false", "INIT_WITH_SINGLE_ROLE, true"})
+  void backupRole_isNamedByInitAndTheDoctor_untilItsFixIsApplied(
+      Way way, boolean hasDefaultPrivileges) throws Exception {
+    if (hasDefaultPrivileges) {
+      shell.sql(
+          """
+          REVOKE pg_read_all_data FROM %p_backup;
+          SET ROLE %p_migrator;
+          ALTER DEFAULT PRIVILEGES GRANT USAGE ON SCHEMAS TO %p_backup;
+          ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO %p_backup;
+          ALTER DEFAULT PRIVILEGES GRANT SELECT ON SEQUENCES TO %p_backup
+          """);
+    }
     String fix = "ALTER ROLE " + backup + " BYPASSRLS";
     String dump = "set row_security = off; table durable.work"; // as pg_dump reads a table
     var log = new ByteArrayOutputStream();
     PrintStream err = System.err;
     System.setErr(new PrintStream(log, true, UTF_8));
     try {
-      install(Way.INIT_WITH_APPLICATION);
+      install(way);
     } finally {
       System.setErr(err);
     }
 
-    assertThat(log.toString(UTF_8)).contains(fix, "role " + migrator).doesNotContain(shop);
-    assertThat(shell.fence("doctor").out()).contains("Note: pg_dump fails for role " + backup, fix);
+    assertThat(log.toString(UTF_8)).contains(fix).doesNotContain(shop);
+    assertThat(log.toString(UTF_8).contains("role " + migrator))
+        .as("the database's owner is named, unless it also owns the store")
+        .isEqualTo(way == Way.INIT_WITH_APPLICATION);
+    assertThat(shell.fence("doctor").out())
+        .contains("Note: pg_dump fails for role " + backup, fix)
+        .doesNotContain("fails for role " + shop);
     assertThatThrownBy(() -> sql(as(backup)).execute(dump)).hasMessageContaining("row-level");
 
     shell.sql(fix);
 
     sql(as(backup)).execute(dump);
     assertThat(shell.fence("doctor").out()).doesNotContain(backup);
+  }
+
+  @Test
+  void memberOfAServiceRole_isNotTakenForABackupRole() throws Exception {
+    install(Way.INIT);
+    shell.sql(
+        "REVOKE pg_read_all_data FROM %p_backup; GRANT %p_viewer TO %p_backup; GRANT %p_runtime TO %p_shop");
+
+    assertThat(shell.fence("doctor").out()).doesNotContain("pg_dump");
   }
 
   private void install(Way way) throws Exception {
