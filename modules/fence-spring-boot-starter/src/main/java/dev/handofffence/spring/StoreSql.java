@@ -40,6 +40,12 @@ final class StoreSql {
                     .fetchOptional(0, UUID.class));
   }
 
+  /** Returns whether an epoch is the active one. The store must exist. */
+  static boolean hasEpoch(DataSource source, UUID epoch) {
+    return read(
+        source, db -> epoch.equals(db.fetchValue("select active_epoch from durable.store")));
+  }
+
   /** Returns the store's restricted roles, by task. */
   static Map<String, String> roles(DataSource source) {
     return read(source, db -> db.fetch(ROLES)).stream()

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.Problem;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.spring.SmallContext.OneDatabase;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.test.SpringTestDatabase;
@@ -18,7 +19,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-/** With a wrong {@code fence.store-id}, the application must fail before it changes anything. */
+/**
+ * With a wrong {@code fence.store-id}, the application must fail before it changes anything. A
+ * wrong {@code fence.epoch} must stop it too.
+ */
 class StoreIdTest {
 
   private final Map<String, Object> settings =
@@ -45,6 +49,23 @@ class StoreIdTest {
         .isEmpty();
     settings.put("fence.store-id", WorkStore.of(superuser).storeId().toString());
     SmallContext.start(database, settings, OneDatabase.class).close();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"check, false", "check, true", "deploy, false", "deploy, true"})
+  void formerEpoch_isRefused(String mode, boolean hasStoreId) {
+    TestDatabase database = TestDatabase.deployed();
+    WorkStore store = WorkStore.of(PostgresServer.shared().superuser(database.name()));
+    settings.clear();
+    settings.put("fence.schema.mode", mode);
+    settings.put("fence.epoch", store.epoch().orElseThrow().toString());
+    if (hasStoreId) {
+      settings.put("fence.store-id", store.storeId().toString());
+    }
+    store.rotateEpoch(AuditInfo.reason("restored the backup"));
+
+    assertThatThrownBy(() -> SmallContext.start(database, settings, OneDatabase.class).close())
+        .hasStackTraceContaining(Problem.EPOCH_MISMATCH.code());
   }
 
   @Test
