@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.IdentityHashMap;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CountDownLatch;
@@ -120,6 +121,19 @@ class CancellationSourceTest {
   void expiredTimeout_cancels() {
     source.cancelAfter(Duration.ofDays(1)).cancelAfter(Duration.ofMillis(1));
     await().atMost(Duration.ofMinutes(5)).until(source.token()::isCanceled);
+    source.close();
+  }
+
+  @Test
+  void timeoutOfCenturies_neverCancels() {
+    source
+        .cancelAfter(Duration.ofMillis(Long.MAX_VALUE))
+        .cancelAfter(ChronoUnit.FOREVER.getDuration());
+    try (CancellationSource later = new CancellationSource().cancelAfter(Duration.ofMillis(1))) {
+      await().atMost(Duration.ofMinutes(5)).until(later.token()::isCanceled);
+    }
+
+    assertThat(source.token().isCanceled()).isFalse();
     source.close();
   }
 
