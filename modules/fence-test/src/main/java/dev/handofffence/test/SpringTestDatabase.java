@@ -44,6 +44,11 @@ public final class SpringTestDatabase {
    * dev.handofffence.Problem#STORE_MISMATCH}, because {@code fence.store-id} names the temporary
    * store.
    *
+   * <p><b>Nothing protects two kinds of databases,</b> so replace their beans in the test. The
+   * queue enqueues jobs in those of a {@code StoreRouting} bean, of which only the one that {@code
+   * fence.local-store} names is compared with the temporary store. And Flyway migrates the database
+   * of a {@code @FlywayDataSource} bean.
+   *
    * <p>The database has only the library's schema, and {@code fence.schema.mode} becomes {@code
    * check}. The application applies its own migrations, which must not include the library's. One
    * login owns everything and replaces all of the application's, so the test does not check grants,
