@@ -1,24 +1,32 @@
 package dev.handofffence.internal.ledger;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** Searches with loops, because most lists of facts are empty and streams cost more than a rule. */
+/**
+ * Searches and joins lists. Most lists of facts are empty, and a stream would then cost more than
+ * the rule that uses it. The results are unmodifiable.
+ */
 public final class Lists {
   private Lists() {}
 
-  /** Returns a new list of the values that match. */
+  /** Returns the values that match. */
   public static <T> List<T> only(List<T> values, Predicate<T> condition) {
+    if (values.isEmpty()) {
+      return Collections.emptyList();
+    }
     List<T> matching = new ArrayList<>();
     for (T value : values) {
       if (condition.test(value)) {
         matching.add(value);
       }
     }
-    return matching;
+    return Collections.unmodifiableList(matching);
   }
 
+  /** Whether a value matches. */
   public static <T> boolean any(List<T> values, Predicate<T> condition) {
     for (T value : values) {
       if (condition.test(value)) {
@@ -26,5 +34,14 @@ public final class Lists {
       }
     }
     return false;
+  }
+
+  public static <T> List<T> concat(List<T> first, List<T> second) {
+    if (second.isEmpty()) {
+      return List.copyOf(first);
+    }
+    List<T> both = new ArrayList<>(first);
+    both.addAll(second);
+    return List.copyOf(both);
   }
 }

@@ -3,33 +3,58 @@ package dev.handofffence.internal.ledger;
 import java.util.List;
 
 /**
- * The provider has taken an operation back permanently (protocol section 5).
+ * The provider has taken an operation back permanently, as when a bank returns a debit (protocol
+ * section 5). A rejection only contradicts a success, but a reversal explains it: the money was
+ * paid, and has come back.
  *
- * @param hasSingleOrigin whether requests can have created the operation, and cannot have created a
- *     second one
+ * @param hasSingleOrigin whether some request can have created the operation, and all that can have
+ *     done so cannot have created a second one
  */
 public record Reversal(Fact report, boolean hasSingleOrigin) {
 
-  /** Whether a request can have created nothing but the reversed operation. */
+  /**
+   * Whether a request can have created nothing but the reversed operation. If the job's only call
+   * has timed out and a payment is returned, that was the call's payment, and the effect is no.
+   * After two such calls without a key, the other one may have paid too, and the effect stays
+   * unknown.
+   */
   public boolean accountsFor(Request request) {
     return hasSingleOrigin && request.canBeOriginOf(report);
   }
 
-  /** A loss can stand for several attempts, so one reversal does not close it. */
+  /**
+   * A reversal never closes a loss, which can stand for several attempts. If one payment is
+   * returned after a failover, another lost attempt may have made a second one.
+   */
   boolean closes(Request request) {
     return !request.isLoss() && accountsFor(request);
   }
 
   /**
-   * Whether a success must be about the reversed operation. Only an operator who knew of the
-   * reversal can overrule it.
+   * Whether this reversal takes a success back, in whichever order the two have arrived. The bank
+   * may report a return before our stalled worker reports that the same payment was made. That
+   * success is old news, and the effect is no.
    *
    * @param origins the requests that can have caused the success
    */
   boolean voids(Fact success, List<Request> origins) {
-    if (success.source() == Fact.Source.OPERATOR && success.revision() > report.revision()) {
-      return false;
-    }
+    return !isOverruledBy(success) && mustBeSameOperation(success, origins);
+  }
+
+  /**
+   * Only an operator who knew of the reversal can overrule it. If the bank has reported a return in
+   * error, the operator who sees the money on the statement needs a way to say so.
+   */
+  private boolean isOverruledBy(Fact success) {
+    return success.source() == Fact.Source.OPERATOR && success.revision() > report.revision();
+  }
+
+  /**
+   * A success without a reference is voided only if it cannot be about anything else. The job's one
+   * attempt has reported just "paid", and the bank later returns payment A. That attempt must have
+   * made A, so its success is void.
+   */
+  private boolean mustBeSameOperation(Fact success, List<Request> origins) {
     return success.reference() == null
         ? hasSingleOrigin && origins.stream().allMatch(this::accountsFor)
         : success.reference().equals(report.reference());

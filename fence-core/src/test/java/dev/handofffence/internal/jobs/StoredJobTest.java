@@ -228,7 +228,7 @@ class StoredJobTest {
         generation,
         WORKER,
         /* isOfActiveEpoch= */ true,
-        new MemoryJob(read()).ledger().present(),
+        new MemoryJob(read()).ledger().lastDeclaration(),
         exit,
         exit == Exit.SUCCEEDED ? null : "code",
         null,

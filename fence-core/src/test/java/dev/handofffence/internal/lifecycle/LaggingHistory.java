@@ -158,7 +158,9 @@ final class LaggingHistory {
     List<Payment> created = new ArrayList<>();
     job = job.claim(safety);
     commits.add(new Commit(job, List.of(), created));
-    if (!now().isBefore(job.job().ledger().sendUntil(MemoryJob.TIMEOUT, row().generation))) {
+    if (!now()
+        .isBefore(
+            job.job().ledger().runningAttemptSendsUntil(MemoryJob.TIMEOUT, row().generation))) {
       end(Exit.CLAIM_RELEASED);
     } else {
       job = job.handOff();

@@ -1,0 +1,100 @@
+package dev.handofffence.internal.ledger;
+
+import static dev.handofffence.internal.ledger.Lists.any;
+import static dev.handofffence.internal.ledger.Lists.only;
+
+import dev.handofffence.internal.ledger.Fact.Kind;
+import java.util.List;
+
+/**
+ * The rules for a provider that takes a rejected operation up again. When a declined card payment
+ * is retried, such a provider answers with the same reference as before. If its answer is
+ * "accepted", the retry has <em>reopened</em> the operation, and if it is "applied", the retry has
+ * <em>resumed</em> it.
+ *
+ * <p>The operation then has a rejection and a better answer, and everything depends on which came
+ * first at the provider. The order in which they reached us does not show that.
+ *
+ * @param attempts the attempts that the provider has answered with this one operation
+ */
+record Retries(List<Request> attempts) {
+
+  /**
+   * Whether a rejection is out of date. The bank declines payment A, an operator retries the job,
+   * and the bank answers that A is being processed again. The old rejection must not end the job
+   * with "no" while A can still be paid. A reversal is final, so nothing reopens it.
+   */
+  boolean haveReopened(Fact rejection) {
+    List<Request> accepted = only(attempts, each -> each.report().is(Kind.ACCEPTED));
+    return !rejection.is(Kind.REVERSED) && any(accepted, each -> canPrecede(rejection, each));
+  }
+
+  /**
+   * Whether a success has replaced a rejection. The bank declines payment A, an operator retries
+   * the job, and the bank answers that A is now paid. The two answers do not contradict each other,
+   * so the effect is yes.
+   */
+  boolean haveResumed() {
+    return any(
+        attempts,
+        each ->
+            each.report().isSuccess()
+                && any(attempts, earlier -> wasRejectedBefore(earlier, each)));
+  }
+
+  /** Whether a rejection can be about an earlier try than the one that the provider accepted. */
+  private boolean canPrecede(Fact rejection, Request accepted) {
+    return switch (rejection.source()) {
+      case WORKER -> rejection.generation() < accepted.generation() && isRetry(accepted);
+      case LOST_ATTEMPT -> isRetry(accepted);
+      case APPLICATION, SETTLEMENT -> webhookCanPrecede(rejection, accepted);
+      case RECONCILER, OPERATOR, STORE -> lookupCanPrecede(rejection, accepted);
+    };
+  }
+
+  /**
+   * A webhook that arrived before the attempt began is about an earlier try. If it has declined
+   * payment A, and the retry is then told that A is being processed, A is open again.
+   *
+   * <p>After a retry, even a webhook that arrives later can be about an earlier try. The bank may
+   * deliver the webhook for the first decline after it has accepted A again. A may still be paid,
+   * so it stays open.
+   */
+  private boolean webhookCanPrecede(Fact rejection, Request accepted) {
+    boolean arrivedBefore = rejection.generation() < accepted.generation();
+    return arrivedBefore || isRetry(accepted);
+  }
+
+  /**
+   * A lookup is judged like a webhook, except that it tells the present status and is never an old
+   * copy. If it finds A declined after the bank has accepted the retry, then the retry has failed
+   * too. That is how a reopened payment can end with "no".
+   */
+  private boolean lookupCanPrecede(Fact rejection, Request accepted) {
+    return rejection.revision() < accepted.endedAt() && webhookCanPrecede(rejection, accepted);
+  }
+
+  private boolean isRetry(Request attempt) {
+    return any(attempts, earlier -> wasNamedBefore(earlier, attempt));
+  }
+
+  private static boolean wasRejectedBefore(Request earlier, Request later) {
+    return earlier.report().isRejection()
+        ? earlier.generation() < later.generation()
+        : wasNamedBefore(earlier, later);
+  }
+
+  /**
+   * An attempt that names its operation before its claim ends makes the job wait for that
+   * operation. If another attempt follows, the operation must have been rejected in between.
+   *
+   * <p>A late report proves no such thing. Suppose that a stalled worker reports A as accepted
+   * after the attempt that took over has reported A as paid. Those two merely overlapped, so if a
+   * webhook rejects A, it disputes the success.
+   */
+  private static boolean wasNamedBefore(Request earlier, Request later) {
+    return earlier.permit() != null
+        && earlier.generation() < later.generation()
+        && earlier.firstReport().reference() != null;
+  }
+}

@@ -1,0 +1,171 @@
+package dev.handofffence.internal.lifecycle;
+
+import static dev.handofffence.internal.ledger.Lists.any;
+import static dev.handofffence.internal.ledger.Lists.only;
+
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.internal.ledger.Ledger;
+import dev.handofffence.internal.ledger.Operation;
+import dev.handofffence.internal.ledger.Request;
+import dev.handofffence.internal.ledger.Successes.Standing;
+import dev.handofffence.internal.ledger.Successes.Success;
+import dev.handofffence.internal.store.Envelope;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+
+/** Finds out whether a job has had its effect more than once (protocol section 5). */
+record Duplicates(Ledger ledger) {
+
+  // How many effects are there?
+
+  /** Returns how many effects were reported or are under way, including disputed ones. */
+  int effects() {
+    return count(only(operations(), each -> each.hasSuccess() || isKnownToBeOpen(each)));
+  }
+
+  /**
+   * After a loss, an operation may look open only because its rejection was lost. The failover may
+   * have taken with it both the decline of payment A and the retry that made payment B. So a second
+   * payment beside A is not yet a duplicate.
+   */
+  private boolean isKnownToBeOpen(Operation operation) {
+    return operation.isOpen() && !any(requests(), Request::isLoss);
+  }
+
+  /**
+   * Returns the smallest number of effects that explains the given operations. An idempotent effect
+   * cannot be duplicated: an address that was set twice is simply set.
+   */
+  private int count(List<Operation> operations) {
+    if (!requests().isEmpty() && allRequestsAre(ProviderSafety.IDEMPOTENT)) {
+      return 0;
+    }
+    List<Operation> named = only(operations, each -> each.reference() != null);
+    List<Operation> unnamed =
+        only(operations, each -> each.reference() == null && each.isOfAttempt());
+    return allRequestsAre(ProviderSafety.PROVIDER_KEYED)
+        ? countWithAKey(named, unnamed)
+        : countWithoutAKey(named, unnamed);
+  }
+
+  /**
+   * The bank answers every request that has the same key with the same payment. Two attempts that
+   * report just "paid" are therefore one payment, unless they have brought back different results.
+   */
+  private static int countWithAKey(List<Operation> named, List<Operation> unnamed) {
+    List<byte[]> results =
+        unnamed.stream()
+            .map(each -> each.successes().get(0).result())
+            .filter(Objects::nonNull)
+            .toList();
+    return (int) Math.max(named.size(), Envelope.countDistinct(results));
+  }
+
+  /**
+   * Without a key, each attempt makes a payment of its own. But if an attempt reports just "paid"
+   * and a webhook reports payment A, that is the ordinary case of one payment. So each reference
+   * that no attempt has named is paired with a success without a reference, if one is left.
+   */
+  private static int countWithoutAKey(List<Operation> named, List<Operation> unnamed) {
+    int namedByAttempts = only(named, Operation::isOfAttempt).size();
+    int namedByOthers = named.size() - namedByAttempts;
+    return namedByAttempts + Math.max(namedByOthers, unnamed.size());
+  }
+
+  /**
+   * A key or an idempotent effect protects only among requests with one destination. Two attempts
+   * that have paid from different bank accounts have paid twice, although they had the same key.
+   */
+  boolean allRequestsAre(ProviderSafety safety) {
+    List<Request> all = requests();
+    return all.stream()
+        .map(Request::declared)
+        .allMatch(each -> each.safety() == safety && each.reaches(all.get(0).declared()));
+  }
+
+  // Has a transition revealed another one?
+
+  /**
+   * Whether a further operation has been accepted or paid, beside one that still stands. Both steps
+   * are news. An operator who is told that a second payment is under way can try to stop it, and
+   * must be told again if it is paid all the same, because it then needs a refund.
+   */
+  boolean haveGrownSince(Ledger earlier) {
+    Duplicates before = new Duplicates(earlier);
+    return hasMore(before, Duplicates::paidOrOpen) || hasMore(before, Duplicates::paid);
+  }
+
+  /**
+   * Counts the selected operations, and compares them with those of them that were already known.
+   * Comparing the totals would not do. If a statement returns the duplicate B and lists a new
+   * duplicate C, there are two payments as before, but nobody has been told of C.
+   */
+  private boolean hasMore(Duplicates before, Function<Duplicates, List<Operation>> selection) {
+    List<Operation> now = selection.apply(this);
+    List<Operation> known =
+        only(selection.apply(before), old -> any(now, each -> isSame(old, each)));
+    int effects = count(now);
+    return effects > 1 && effects > before.count(known);
+  }
+
+  private List<Operation> paid() {
+    return only(operations(), this::isPaid);
+  }
+
+  private List<Operation> paidOrOpen() {
+    return only(operations(), each -> isPaid(each) || isKnownToBeOpen(each));
+  }
+
+  /** Whether an operation has a success that no rejection contradicts. */
+  private boolean isPaid(Operation operation) {
+    List<Success> own = only(ledger.successes().all(), each -> each.operation().equals(operation));
+    return any(own, each -> each.standing() != Standing.CONTRADICTED);
+  }
+
+  /** Compares the operations of two ledgers. One without a reference is known by its success. */
+  private static boolean isSame(Operation one, Operation other) {
+    return Objects.equals(one.reference(), other.reference())
+        && (one.reference() != null || one.successes().equals(other.successes()));
+  }
+
+  // May there be one that nobody has seen?
+
+  /**
+   * Whether an open attempt may have paid in addition to the job's success. An operator rules out a
+   * stalled attempt, the next one pays, and the stalled worker then reports that its call has timed
+   * out. Unless that call was safe to repeat, somebody must check for a second payment.
+   */
+  boolean mayHavePaidToo(Request open) {
+    boolean isSafe =
+        open.declared().allowsRepeats() && ledger.lastDeclaration().reaches(open.declared());
+    return !isSafe && hasRival(open);
+  }
+
+  /**
+   * Whether the success can be that of another attempt. If the job's only call has timed out and a
+   * webhook reports a payment, it is that call's payment, and there is no second one.
+   *
+   * <p>An attempt that the reconciler has ruled out is normally no rival. But suppose that its
+   * lookups have missed the second attempt too, and a payment is then reported. That shows that the
+   * lookups overlook payments, so the first attempt may have paid as well.
+   */
+  private boolean hasRival(Request open) {
+    boolean doubtsReconciler =
+        ledger.reports().wasRuledOutByReconciler() && ledger.requests().wasMissed(open);
+    return any(
+        requests(),
+        other ->
+            !other.isLoss()
+                && !other.equals(open)
+                && (doubtsReconciler || ledger.operations().mayHaveEffect(other)));
+  }
+
+  private List<Request> requests() {
+    return ledger.requests().all();
+  }
+
+  private List<Operation> operations() {
+    return ledger.operations().all();
+  }
+}
