@@ -35,21 +35,27 @@ record Retries(List<Request> attempts) {
    * so the effect is yes.
    */
   boolean haveResumed() {
-    return any(
-        attempts,
-        each ->
-            each.report().isSuccess()
-                && any(attempts, earlier -> wasRejectedBefore(earlier, each)));
+    return any(attempts, each -> each.report().isSuccess() && isRetry(each));
   }
 
   /** Whether a rejection can be about an earlier try than the one that the provider accepted. */
   private boolean canPrecede(Fact rejection, Request accepted) {
     return switch (rejection.source()) {
-      case WORKER -> rejection.generation() < accepted.generation() && isRetry(accepted);
-      case LOST_ATTEMPT -> isRetry(accepted);
+      case WORKER, LOST_ATTEMPT -> isOfEarlierAttempt(rejection, accepted);
       case APPLICATION, SETTLEMENT -> webhookCanPrecede(rejection, accepted);
       case RECONCILER, OPERATOR, STORE -> lookupCanPrecede(rejection, accepted);
     };
+  }
+
+  /**
+   * Attempts are ordered by when they began, and not by when they reported. Suppose that the second
+   * attempt is told that payment A is being processed, and a stalled first worker then reports that
+   * A was declined. That decline may be the older answer, so A stays open.
+   */
+  private boolean isOfEarlierAttempt(Fact rejection, Request accepted) {
+    return any(
+        attempts,
+        each -> each.report().equals(rejection) && each.generation() < accepted.generation());
   }
 
   /**
@@ -74,27 +80,24 @@ record Retries(List<Request> attempts) {
     return rejection.revision() < accepted.endedAt() && webhookCanPrecede(rejection, accepted);
   }
 
+  /** Whether an attempt took the operation up after it had been rejected for an earlier one. */
   private boolean isRetry(Request attempt) {
-    return any(attempts, earlier -> wasNamedBefore(earlier, attempt));
-  }
-
-  private static boolean wasRejectedBefore(Request earlier, Request later) {
-    return earlier.report().isRejection()
-        ? earlier.generation() < later.generation()
-        : wasNamedBefore(earlier, later);
+    return any(
+        attempts, each -> each.generation() < attempt.generation() && mustHaveBeenRejected(each));
   }
 
   /**
-   * An attempt that names its operation before its claim ends makes the job wait for that
-   * operation. If another attempt follows, the operation must have been rejected in between.
+   * Whether the operation must have been rejected for an attempt, given that another attempt has
+   * followed. The attempt need not have reported that itself. If it was told that payment A is
+   * being processed, the job waited for A, and only a rejection can have let the next attempt
+   * begin.
    *
-   * <p>A late report proves no such thing. Suppose that a stalled worker reports A as accepted
-   * after the attempt that took over has reported A as paid. Those two merely overlapped, so if a
-   * webhook rejects A, it disputes the success.
+   * <p>That holds only if the attempt named A before its claim ended. Suppose that a stalled worker
+   * reports A as accepted after the attempt that took over has reported A as paid. Those two merely
+   * overlapped, so if a webhook rejects A, it disputes the success.
    */
-  private static boolean wasNamedBefore(Request earlier, Request later) {
-    return earlier.permit() != null
-        && earlier.generation() < later.generation()
-        && earlier.firstReport().reference() != null;
+  private static boolean mustHaveBeenRejected(Request earlier) {
+    boolean wasNamedOnTime = earlier.permit() != null && earlier.firstReport().reference() != null;
+    return earlier.report().isRejection() || wasNamedOnTime;
   }
 }
