@@ -19,12 +19,14 @@ public final class HandoffNotCommittedException extends FenceException {
    *
    * @param outcome the transaction's status
    */
+  @Provisional
   public HandoffNotCommittedException(TransactionOutcome outcome) {
     super(Problem.HANDOFF_NOT_COMMITTED, String.valueOf(outcome));
     this.outcome = Objects.requireNonNull(outcome, "outcome");
   }
 
   /** {@return the transaction's status at the time of the check} */
+  @Provisional
   public TransactionOutcome outcome() {
     return outcome;
   }

@@ -1,6 +1,7 @@
 package dev.handofffence;
 
 /** The status of a handoff transaction (protocol section 6). */
+@Provisional
 public enum TransactionOutcome {
   /** The transaction committed and its writes are durable. */
   COMMITTED,

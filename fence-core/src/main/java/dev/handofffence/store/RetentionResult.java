@@ -1,5 +1,7 @@
 package dev.handofffence.store;
 
+import dev.handofffence.Provisional;
+
 /**
  * The result of one call to {@link WorkStore#purge}.
  *
@@ -7,6 +9,7 @@ package dev.handofffence.store;
  */
 public interface RetentionResult {
   /** {@return the number of jobs and keys that were considered for removal} */
+  @Provisional
   long examined();
 
   /** {@return the number of jobs whose payload, result and history were removed} */
@@ -16,9 +19,11 @@ public interface RetentionResult {
   long removedKeys();
 
   /** {@return the number of operator command records removed} */
+  @Provisional
   long removedCommands();
 
   /** {@return the number of inactive workers whose records were removed} */
+  @Provisional
   long removedWorkers();
 
   /** {@return false if the purge stopped early and should be called again} */
