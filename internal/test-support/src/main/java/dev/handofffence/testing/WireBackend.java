@@ -23,6 +23,9 @@ final class WireBackend {
 
   void relay(WireReader server, OutputStream client) throws IOException {
     for (WireMessage message = server.next(); message != null; message = server.next()) {
+      if (connection.takesLateResponse(message)) {
+        continue;
+      }
       message.writeTo(roundTrips.isResponseWithheld() ? withheld : client);
       if (message.type() == WireMessage.BACKEND_KEY_DATA) {
         connection.setBackendPid(message.firstInt());

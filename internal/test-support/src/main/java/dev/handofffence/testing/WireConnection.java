@@ -10,6 +10,7 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.time.Duration;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One connection through a {@link WireProxy}. It owns the socket to the client and the socket to
@@ -33,6 +34,9 @@ final class WireConnection implements Closeable {
   private final WireCounters counters;
   private final WireRoundTrips roundTrips = new WireRoundTrips();
   private volatile int backendPid;
+
+  /** The request after which the client has lost its side of the connection, if any. */
+  private volatile @Nullable LateRequest late;
 
   WireConnection(Socket client, WireThreads threads, WireFaults faults, WireCounters counters) {
     this.client = client;
@@ -93,8 +97,16 @@ final class WireConnection implements Closeable {
   }
 
   private void relayResponses(Duration delay) throws IOException {
+    WireBackend backend = new WireBackend(this, roundTrips);
+    WireReader responses = new WireReader(server.getInputStream());
     try (OutputStream toClient = output(client, delay)) {
-      new WireBackend(this, roundTrips).relay(new WireReader(server.getInputStream()), toClient);
+      backend.relay(responses, toClient);
+    } catch (SocketException e) {
+      if (late == null) {
+        throw e;
+      }
+      // A notification was on its way to the client when that lost its side of the connection.
+      backend.relay(responses, OutputStream.nullOutputStream());
     }
   }
 
@@ -113,6 +125,39 @@ final class WireConnection implements Closeable {
       reset();
       throw new SocketException("Connection reset by a fault at " + fault.point());
     }
+  }
+
+  /** Resets the client's socket, and sends the request when the test delivers it. */
+  void deliverLate(LateRequest request, List<WireMessage> messages, OutputStream toServer)
+      throws IOException {
+    late = request;
+    client.setSoLinger(true, 0);
+    client.close();
+    if (request.awaitDecision()) {
+      for (WireMessage message : messages) {
+        message.writeTo(toServer);
+      }
+      toServer.flush();
+      request.awaitEnd();
+    }
+  }
+
+  /** Consumes a message of the server, if there is no longer a client for it. */
+  boolean takesLateResponse(WireMessage message) {
+    LateRequest request = late;
+    if (request == null) {
+      return false;
+    }
+    if (message.type() == WireMessage.ERROR) {
+      request.end(false);
+    } else if (message.type() == WireMessage.READY_FOR_QUERY) {
+      // The driver does not wait for the response to BEGIN, so an earlier one can still arrive.
+      if (roundTrips.isResponseToCurrentRequest()) {
+        request.end(true);
+      }
+      roundTrips.responseEnded();
+    }
+    return true;
   }
 
   private void untilClosed(Relay relay) throws ProtocolException {
@@ -141,6 +186,10 @@ final class WireConnection implements Closeable {
 
   @Override
   public void close() {
+    LateRequest request = late;
+    if (request != null) {
+      request.end(false);
+    }
     for (Socket socket : List.of(client, server)) {
       try {
         socket.close();

@@ -2,7 +2,11 @@ package dev.handofffence.testing;
 
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Relays messages from the client to the PostgreSQL server on one {@link WireProxy} connection. It
@@ -28,20 +32,49 @@ final class WireFrontend {
     this.roundTrips = roundTrips;
   }
 
+  /** A message, and the SQL that it executes, if any. */
+  private record Received(WireMessage message, @Nullable String statement) {}
+
   void relay(WireReader client, OutputStream server) throws IOException {
-    for (WireMessage message = client.next(); message != null; message = client.next()) {
-      counters.add(WireCount.of(message));
-      String statement = statements.executedBy(message);
-      if (statement != null) {
-        triggerFaults(statement, server);
+    for (List<Received> next = read(client); !next.isEmpty(); next = read(client)) {
+      List<String> sql = next.stream().map(Received::statement).filter(Objects::nonNull).toList();
+      boolean isWhole = next.get(next.size() - 1).message().endsRequest();
+      Optional<LateRequest> late = isWhole ? faults.pollLate(sql) : Optional.empty();
+      if (late.isPresent()) {
+        connection.deliverLate(late.get(), next.stream().map(Received::message).toList(), server);
+        return;
       }
-      message.writeTo(server);
-      if (message.endsRequest()) {
-        roundTrips.requestEnded();
+      for (Received each : next) {
+        forward(each, server);
       }
       if (client.isIdle()) {
         server.flush();
       }
+    }
+  }
+
+  /** Reads one message, or a whole request if that may have to arrive late. */
+  private List<Received> read(WireReader client) throws IOException {
+    List<Received> received = new ArrayList<>();
+    for (WireMessage message = client.next(); message != null; message = client.next()) {
+      counters.add(WireCount.of(message));
+      received.add(new Received(message, statements.executedBy(message)));
+      boolean awaitsEnd =
+          received.size() > 1 || (message.preparesStatement() && faults.expectsLateRequest());
+      if (!awaitsEnd || message.endsRequest()) {
+        break;
+      }
+    }
+    return received;
+  }
+
+  private void forward(Received received, OutputStream server) throws IOException {
+    if (received.statement() != null) {
+      triggerFaults(received.statement(), server);
+    }
+    received.message().writeTo(server);
+    if (received.message().endsRequest()) {
+      roundTrips.requestEnded();
     }
   }
 

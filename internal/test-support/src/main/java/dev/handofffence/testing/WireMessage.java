@@ -20,6 +20,7 @@ final class WireMessage {
   static final char FUNCTION_CALL = 'F';
 
   static final char BACKEND_KEY_DATA = 'K';
+  static final char ERROR = 'E';
   static final char READY_FOR_QUERY = 'Z';
 
   /** The size of the length field. A message's length counts these bytes as well as the body. */
@@ -35,6 +36,11 @@ final class WireMessage {
 
   char type() {
     return type;
+  }
+
+  /** Whether the client sends more before it waits for a response. */
+  boolean preparesStatement() {
+    return type == PARSE || type == BIND;
   }
 
   /** Whether the server responds to this message with ReadyForQuery, even after an error. */

@@ -12,6 +12,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.postgresql.PGConnection;
 
 /**
@@ -206,6 +207,16 @@ public final class WireProxy implements AutoCloseable {
    */
   public WireFault hold(WirePoint point) {
     return faults.register(point);
+  }
+
+  /**
+   * Makes the next request that has a matching statement arrive late.
+   *
+   * @param statement a predicate on the SQL text
+   * @return the request, which the test delivers
+   */
+  public LateRequest delay(Predicate<String> statement) {
+    return faults.delay(statement);
   }
 
   /**

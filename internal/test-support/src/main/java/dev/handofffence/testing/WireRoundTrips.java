@@ -3,6 +3,7 @@ package dev.handofffence.testing;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,19 +20,23 @@ final class WireRoundTrips {
 
   private final Queue<Withheld> withheld = new ConcurrentLinkedQueue<>();
 
-  /** The number of the current request. Only the thread that reads from the client uses it. */
-  private long request = 1;
+  /** The number of the current request. Only the thread that reads from the client changes it. */
+  private final AtomicLong request = new AtomicLong(1);
 
   /** The number of the current response. Only the thread that reads from the server uses it. */
   private long response;
 
   /** Withholds the response to the current request. Must be called before the request is sent. */
   void withholdResponse(WireFault fault) {
-    withheld.add(new Withheld(request, fault));
+    withheld.add(new Withheld(request.get(), fault));
   }
 
   void requestEnded() {
-    request++;
+    request.incrementAndGet();
+  }
+
+  boolean isResponseToCurrentRequest() {
+    return response == request.get();
   }
 
   boolean isResponseWithheld() {

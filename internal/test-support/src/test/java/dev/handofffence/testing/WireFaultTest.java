@@ -4,6 +4,7 @@ import static dev.handofffence.testing.Failures.sqlState;
 import static dev.handofffence.testing.WirePoint.after;
 import static dev.handofffence.testing.WirePoint.before;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -68,6 +69,31 @@ class WireFaultTest {
     assertThat(state).startsWith(CONNECTION_EXCEPTION);
     assertThat(cut.isReached()).isTrue();
     assertThat(rowCount()).isZero();
+  }
+
+  @Test
+  void lateRequest_failsTheClient_andRunsAsAWholeWhenItIsDelivered() throws SQLException {
+    connection.setAutoCommit(true);
+    LateRequest late = proxy.delay(sql -> sql.contains("VALUES (2)"));
+
+    String state =
+        sqlState(
+            () ->
+                execute(
+                    connection, "INSERT INTO sample VALUES (1); INSERT INTO sample VALUES (2)"));
+
+    assertThat(state).startsWith(CONNECTION_EXCEPTION);
+    execute(direct, "SET lock_timeout = 1; TRUNCATE sample"); // the first insert holds no lock
+    late.deliver();
+    assertThat(rowCount()).isEqualTo(2);
+  }
+
+  @Test
+  void lateRequestThatTheServerRefuses_failsItsDelivery() {
+    LateRequest late = proxy.delay(sql -> sql.contains("missing"));
+    sqlState(() -> execute(connection, "TABLE missing"));
+
+    assertThatThrownBy(late::deliver).isInstanceOf(IllegalStateException.class);
   }
 
   @ParameterizedTest
