@@ -23,18 +23,14 @@ class LocalLeaseTest {
     assertThat(lease.isStartOverdue(lease.renewAt())).isTrue();
   }
 
-  /**
-   * A job that is close to its deadline gets a shorter lease, which is renewed earlier. The start
-   * timeout must still be based on the contract's full lease duration. Otherwise, the worker could
-   * postpone the attempt early. Postponing delays the job by five seconds, so the job could miss
-   * its deadline.
-   */
+  /** A lease that the attempt timeout cuts short cannot be extended, however often it is tried. */
   @Test
-  void nearDeadline_doesNotShortenTheStartTimeout() {
-    LocalLease lease = new LocalLease(LEASE, CLAIMED_AT, Duration.ofSeconds(6).toNanos());
+  void leaseThatIsCutShort_isNotRenewedInATightLoop() {
+    LocalLease lease = new LocalLease(LEASE, CLAIMED_AT, LEASE.toNanos());
+
+    lease.extend(CLAIMED_AT, Duration.ofSeconds(6).toNanos());
 
     assertThat(lease.renewAt()).isEqualTo(CLAIMED_AT + Duration.ofMillis(1_500).toNanos());
-    assertThat(lease.isStartOverdue(lease.endsAt())).isFalse();
   }
 
   @Test

@@ -216,7 +216,7 @@ class CommitTest {
       assertThat(outcome.result()).isEqualTo(NextState.FAILED);
     }
     assertThat(store.permits(work)).isEqualTo("no_effect");
-    assertThat(store.history(work)).contains("failed:code");
+    assertThat(store.history(work)).endsWith("no_effect:code failed:deadline_passed");
   }
 
   @Test

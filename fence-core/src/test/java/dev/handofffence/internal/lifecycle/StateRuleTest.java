@@ -91,6 +91,17 @@ class StateRuleTest {
         unkeyed: send, disable -> state scope_disabled
         unkeyed: attempt unknown, disable, resolve absent -> state canceled
         unkeyed deadline=1h: wait 1h, review -> state failed, code deadline_passed
+        unkeyed deadline=9s: claim, wait 9s, review -> state leased
+        unkeyed deadline=9s: send, wait 9s, end succeeded -> state succeeded
+        unkeyed deadline=9s: claim, wait 9s, end retry -> state failed, code deadline_passed
+        unkeyed deadline=9s attempts=1: claim, wait 9s, end retry -> code deadline_passed
+        unkeyed deadline=9s: send, wait 9s, end send_expired -> code deadline_passed
+        unkeyed deadline=9s: claim, wait 9s, end claim_released -> code deadline_passed
+        unkeyed deadline=9s: claim, wait 30s, review -> state failed, code deadline_passed
+        unkeyed deadline=9s: claim, wait 8s, end retry -> state failed, code retry
+        unkeyed deadline=9s: claim, wait 9s, end no_effect -> state failed, code no_effect
+        unkeyed deadline=9s: send, wait 9s, end rejected -> state failed, code rejected
+        unkeyed deadline=9s: claim, cancel, wait 9s, end retry -> state canceled, code retry
         unkeyed: attempt no_effect -> state failed
         manual: attempt unknown, resolve absent -> state manual_resolution, effect no
         manual: attempt unknown, resolve absent, retry -> state ready

@@ -158,7 +158,7 @@ class RuleTest {
     rule(
         Rule.LEASE_IS_BOUNDED,
         enqueued("idempotent").and(leased(5_011), admittedPermit(ALICE)),
-        enqueued("idempotent").and(leased(5_010), admittedPermit(ALICE)));
+        enqueued("idempotent").and(deadline(20), leased(5_010), admittedPermit(ALICE)));
     rule(
         Rule.SUCCESS_MATCHES_ITS_CLAIM,
         enqueued("idempotent")
