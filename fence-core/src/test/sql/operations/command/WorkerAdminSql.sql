@@ -13,6 +13,7 @@ select
   durable.worker.epoch,
   durable.worker.started_at,
   durable.worker.heartbeat_at,
+  durable.worker.heartbeat_no,
   durable.worker.heartbeat_interval,
   durable.worker.schema_version,
   durable.worker.contracts,
