@@ -5,6 +5,7 @@ import dev.handofffence.Effect;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.testing.PostgresCluster;
 import dev.handofffence.testing.SimulatedClock;
+import dev.handofffence.testing.WireProxy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -13,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import javax.sql.DataSource;
 import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
@@ -59,6 +61,18 @@ final class Database implements AutoCloseable {
   /** Opens a connection to the current primary, outside the pool. */
   Connection connect() throws SQLException {
     return owner.getConnection();
+  }
+
+  /** Starts a proxy in front of the current primary. The caller closes it. */
+  WireProxy startProxy() {
+    return WireProxy.start(owner.getServerNames()[0], primary.port());
+  }
+
+  DataSource through(WireProxy proxy) {
+    PGSimpleDataSource source = new PGSimpleDataSource();
+    source.setUrl(primary.jdbcUrl("postgres", "shop"));
+    source.setPortNumbers(new int[] {proxy.port()});
+    return source;
   }
 
   void startStandby() {

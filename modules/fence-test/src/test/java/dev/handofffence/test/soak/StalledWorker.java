@@ -3,6 +3,7 @@ package dev.handofffence.test.soak;
 import dev.handofffence.worker.RunResult;
 import dev.handofffence.worker.Worker;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -35,6 +36,7 @@ final class StalledWorker {
   private final CompletableFuture<Void> resumed = new CompletableFuture<>();
   private final CompletableFuture<RunResult> run;
   private volatile boolean isConnected = true;
+  private volatile Optional<Order> stalledOrder = Optional.empty();
 
   /** Starts the worker, and waits until it has stalled or finished. */
   StalledWorker(Shop shop) {
@@ -51,11 +53,17 @@ final class StalledWorker {
     if (reached == point && !resumed.isDone()) {
       shop.journal.log(order, "the worker stalls " + point);
       shop.journal.count("stalled attempts");
+      stalledOrder = Optional.of(order);
       stalled.complete(null);
       resumed.join(); // Like a frozen process, join() ignores interrupts.
       shop.journal.log(order, "the worker resumes");
     }
     return isConnected;
+  }
+
+  /** Returns the order whose request had passed the send check when the worker stalled. */
+  Optional<Order> orderInFlight() {
+    return stalledOrder.filter(order -> point != Point.BEFORE_HANDOFF);
   }
 
   /** Notes that the database server has ended the worker's sessions. */
