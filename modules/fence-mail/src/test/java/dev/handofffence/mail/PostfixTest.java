@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @EnabledIfEnvironmentVariable(
     named = "FENCE_POSTFIX_ROOT",
     matches = ".+",
-    disabledReason = "needs Postfix and root; see CONTRIBUTING.md")
+    disabledReason = "needs root, and Postfix as .ci/run unpacks it")
 class PostfixTest {
 
   private static final WorkContract<String, Void> RECEIPT =
