@@ -2,22 +2,20 @@ package dev.handofffence.testing;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.io.Writer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Properties;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 
 /**
  * Records properties of a test server, such as its version and timeouts, so that a rail can include
  * them in its report. The system property {@code fence.facts} names the output directory. If that
- * property is not set, nothing is written.
+ * property is not set, nothing is written. Each line is {@code name=value}, without escapes.
  */
 final class ServerFacts {
 
@@ -28,13 +26,13 @@ final class ServerFacts {
 
   private static final AtomicInteger SERVER_COUNT = new AtomicInteger();
 
-  private final Properties facts = new Properties();
+  private final Map<String, String> facts = new TreeMap<>();
   private final String name =
       "server-"
           + ProcessHandle.current().pid()
           + "-"
           + SERVER_COUNT.incrementAndGet()
-          + ".properties";
+          + ".txt";
 
   synchronized void record(Map<String, String> properties) {
     facts.putAll(properties);
@@ -45,7 +43,7 @@ final class ServerFacts {
    * Records the timeouts of a role's sessions, and where each value was configured ({@code
    * pg_settings.source}).
    */
-  void recordTimeouts(DataSource role) {
+  synchronized void recordTimeouts(DataSource role) {
     if (!isEnabled() || facts.containsKey(TIMEOUTS.get(0))) {
       return;
     }
@@ -75,9 +73,8 @@ final class ServerFacts {
     Path file = Path.of(System.getProperty(FOLDER_PROPERTY), name);
     try {
       Files.createDirectories(file.getParent());
-      try (Writer out = Files.newBufferedWriter(file, StandardCharsets.UTF_8)) {
-        facts.store(out, null);
-      }
+      Files.write(
+          file, facts.entrySet().stream().map(e -> e.getKey() + "=" + e.getValue()).toList());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -40,7 +40,6 @@ class SendReceiptTest {
 
   @BeforeEach
   void enqueue() throws SQLException {
-    server.recordSession(database);
     try (Connection transaction = database.getConnection()) {
       transaction.setAutoCommit(false);
       for (String recipient : List.of("ada", "bob")) {

@@ -1,0 +1,10 @@
+# The versions that the steps test in addition to those of pom.xml. A test compares them with the table in docs/operations/setup.md.
+
+oldest_jooq=3.19.8
+oldest_jooq_plugin=3.19.19
+oldest_flyway=10.10.0
+oldest_pgjdbc=42.7.3
+
+newest_jooq=3.21.9
+jdk_for_newest_jooq=21
+newest_jdk=25
