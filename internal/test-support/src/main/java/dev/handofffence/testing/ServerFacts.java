@@ -28,11 +28,7 @@ final class ServerFacts {
 
   private final Map<String, String> facts = new TreeMap<>();
   private final String name =
-      "server-"
-          + ProcessHandle.current().pid()
-          + "-"
-          + SERVER_COUNT.incrementAndGet()
-          + ".txt";
+      "server-" + ProcessHandle.current().pid() + "-" + SERVER_COUNT.incrementAndGet() + ".txt";
 
   synchronized void record(Map<String, String> properties) {
     facts.putAll(properties);
