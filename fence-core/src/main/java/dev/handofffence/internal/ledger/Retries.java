@@ -35,7 +35,7 @@ record Retries(List<Request> attempts) {
    * so the effect is yes.
    */
   boolean haveResumed() {
-    return any(attempts, each -> each.report().isSuccess() && isRetry(each));
+    return any(attempts, each -> each.report().isSuccess() && followsRejection(each));
   }
 
   /** Whether a rejection can be about an earlier try than the one that the provider accepted. */
@@ -68,7 +68,7 @@ record Retries(List<Request> attempts) {
    */
   private boolean webhookCanPrecede(Fact rejection, Request accepted) {
     boolean arrivedBefore = rejection.generation() < accepted.generation();
-    return arrivedBefore || isRetry(accepted);
+    return arrivedBefore || followsRejection(accepted);
   }
 
   /**
@@ -81,7 +81,7 @@ record Retries(List<Request> attempts) {
   }
 
   /** Whether an attempt took the operation up after it had been rejected for an earlier one. */
-  private boolean isRetry(Request attempt) {
+  private boolean followsRejection(Request attempt) {
     return any(
         attempts, each -> each.generation() < attempt.generation() && mustHaveBeenRejected(each));
   }

@@ -221,7 +221,9 @@ final class LaggingHistory {
   }
 
   private Optional<Fact> firstUnaccounted(List<Fact> found) {
-    return found.stream().filter(each -> !job.job().isAccountedFor(each.reference())).findFirst();
+    return found.stream()
+        .filter(each -> !job.job().isOfEarlierRequest(each.reference()))
+        .findFirst();
   }
 
   private void end(Exit exit) {
