@@ -12,8 +12,10 @@ import java.util.List;
  * "accepted", the retry has <em>reopened</em> the operation, and if it is "applied", the retry has
  * <em>resumed</em> it.
  *
- * <p>The operation then has a rejection and a better answer, and everything depends on which came
- * first at the provider. The order in which they reached us does not show that.
+ * <p>The operation then has several <em>tries</em>, and a rejection does not say which one it is
+ * about. The order in which the reports reached us does not show that either. Where these rules
+ * guess wrong, the effect is a false "no", which is the limitation of a reference that outlives a
+ * try.
  *
  * @param attempts the attempts that the provider has answered with this one operation
  */
@@ -33,6 +35,10 @@ record Retries(List<Request> attempts) {
    * Whether a success has replaced a rejection. The bank declines payment A, an operator retries
    * the job, and the bank answers that A is now paid. The two answers do not contradict each other,
    * so the effect is yes.
+   *
+   * <p>It stays yes if a webhook rejects A again, because that may be a copy of the first decline.
+   * {@code lifecycle} raises a conflict instead, and only a reversal or an operator can take the
+   * success back.
    */
   boolean haveResumed() {
     return any(attempts, each -> each.report().isSuccess() && followsRejection(each));
@@ -73,8 +79,9 @@ record Retries(List<Request> attempts) {
 
   /**
    * A lookup is judged like a webhook, except that it tells the present status and is never an old
-   * copy. If it finds A declined after the bank has accepted the retry, then the retry has failed
-   * too. That is how a reopened payment can end with "no".
+   * copy. If it finds A declined after the retry's claim has ended, then the retry has failed too.
+   * That is how a reopened payment can end with "no". The "no" can be false if the retry's worker
+   * had stalled, and sends only after the lookup.
    */
   private boolean lookupCanPrecede(Fact rejection, Request accepted) {
     return rejection.revision() < accepted.endedAt() && webhookCanPrecede(rejection, accepted);

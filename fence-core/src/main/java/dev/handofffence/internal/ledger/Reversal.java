@@ -7,8 +7,8 @@ import java.util.List;
  * section 5). A rejection only contradicts a success, but a reversal explains it: the money was
  * paid, and has come back.
  *
- * @param hasSingleOrigin whether some request can have created the operation, and all that can have
- *     done so cannot have created a second one
+ * @param hasSingleOrigin whether some request can have created the operation, and no second
+ *     operation can have come from those requests. A loss counts as one call for this.
  */
 public record Reversal(Fact report, boolean hasSingleOrigin) {
 
@@ -50,9 +50,10 @@ public record Reversal(Fact report, boolean hasSingleOrigin) {
   }
 
   /**
-   * A success without a reference is voided only if it cannot be about anything else. The job's one
-   * attempt has reported just "paid", and the bank later returns payment A. That attempt must have
-   * made A, so its success is void.
+   * A success without a reference is voided only if none of its origins can have made another
+   * payment. The job's one attempt has reported just "paid", and the bank later returns payment A.
+   * That attempt must have made A, so its success is void. A success without any origin is void
+   * too, because A is the only payment that is known.
    */
   private boolean mustBeSameOperation(Fact success, List<Request> origins) {
     return success.reference() == null
