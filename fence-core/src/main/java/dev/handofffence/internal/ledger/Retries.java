@@ -13,9 +13,9 @@ import java.util.List;
  * <em>resumed</em> it.
  *
  * <p>The operation then has several <em>tries</em>, and a rejection does not say which one it is
- * about. The order in which the reports reached us does not show that either. Where these rules
- * guess wrong, the effect is a false "no", which is the limitation of a reference that outlives a
- * try.
+ * about. The order in which the reports reached us does not show that either, so these rules must
+ * sometimes guess. A "no" can then be false, which the guarantees list as the limitation of a
+ * reference that outlives a try. A "yes" that may be false comes with a conflict for an operator.
  *
  * @param attempts the attempts that the provider has answered with this one operation
  */
@@ -34,7 +34,9 @@ record Retries(List<Request> attempts) {
   /**
    * Whether a success has replaced a rejection. The bank declines payment A, an operator retries
    * the job, and the bank answers that A is now paid. The two answers do not contradict each other,
-   * so the effect is yes.
+   * so the effect is yes. This needs an earlier attempt that has named A. Otherwise a webhook's
+   * decline of A may have been about the very try that is now reported as paid. Keeping an accepted
+   * A open on such a doubt is safe, but saying "yes" is not, so the success is disputed.
    *
    * <p>It stays yes if a webhook rejects A again, because that may be a copy of the first decline.
    * {@code lifecycle} raises a conflict instead, and only a reversal or an operator can take the
@@ -89,21 +91,20 @@ record Retries(List<Request> attempts) {
 
   /** Whether an attempt took the operation up after it had been rejected for an earlier one. */
   private boolean followsRejection(Request attempt) {
-    return any(
-        attempts, each -> each.generation() < attempt.generation() && mustHaveBeenRejected(each));
+    return any(attempts, each -> each.generation() < attempt.generation() && mustHaveFailed(each));
   }
 
   /**
-   * Whether the operation must have been rejected for an attempt, given that another attempt has
-   * followed. The attempt need not have reported that itself. If it was told that payment A is
-   * being processed, the job waited for A, and only a rejection can have let the next attempt
-   * begin.
+   * Whether the operation must have ended without an effect for an attempt, given that another
+   * attempt has followed. The attempt need not have reported that itself. If it was told that
+   * payment A is accepted or paid, the job could not send again until A was rejected, reversed or
+   * denied by an operator. All of these count as the end of A's first try.
    *
    * <p>That holds only if the attempt named A before its claim ended. Suppose that a stalled worker
    * reports A as accepted after the attempt that took over has reported A as paid. Those two merely
    * overlapped, so if a webhook rejects A, it disputes the success.
    */
-  private static boolean mustHaveBeenRejected(Request earlier) {
+  private static boolean mustHaveFailed(Request earlier) {
     boolean wasNamedOnTime = earlier.permit() != null && earlier.firstReport().reference() != null;
     return earlier.report().isRejection() || wasNamedOnTime;
   }

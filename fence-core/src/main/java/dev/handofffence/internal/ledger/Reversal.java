@@ -13,10 +13,10 @@ import java.util.List;
 public record Reversal(Fact report, boolean hasSingleOrigin) {
 
   /**
-   * Whether a request can have created nothing but the reversed operation. If the job's only call
-   * has timed out and a payment is returned, that was the call's payment, and the effect is no.
-   * After two such calls without a key, the other one may have paid too, and the effect stays
-   * unknown.
+   * Whether the reversed operation is the one that a request has created, if it has created any. If
+   * the job's only call has timed out and a payment is returned, that was the call's payment, and
+   * the effect is no. After two such calls without a key, the other one may have paid too, and the
+   * effect stays unknown.
    */
   public boolean accountsFor(Request request) {
     return hasSingleOrigin && request.canBeOriginOf(report);
@@ -50,10 +50,12 @@ public record Reversal(Fact report, boolean hasSingleOrigin) {
   }
 
   /**
-   * A success without a reference is voided only if none of its origins can have made another
-   * payment. The job's one attempt has reported just "paid", and the bank later returns payment A.
-   * That attempt must have made A, so its success is void. A success without any origin is void
-   * too, because A is the only payment that is known.
+   * A success without a reference is voided if the reversal accounts for all of its origins. The
+   * job's one attempt has reported just "paid", and the bank later returns payment A. That attempt
+   * must have made A, so its success is void.
+   *
+   * <p>If the origin is a loss, this is a guess, because the lost attempts may have paid twice. The
+   * reversal does not {@linkplain #closes close} that loss, so "no" also needs a lookup.
    */
   private boolean mustBeSameOperation(Fact success, List<Request> origins) {
     return success.reference() == null

@@ -1,9 +1,10 @@
 /**
  * Answers two questions from the facts of one job: "did the effect happen?" and "may the job send?"
  * The <em>effect</em> is the thing that cannot be undone, such as a payment. A wrong "no" makes
- * somebody pay twice, and a wrong "yes" leaves a customer unpaid. So whenever the facts allow both,
- * the answer is "unknown". The rules implement section 5 of {@code docs/internals/protocol.md}, and
- * a <em>limitation</em> is a case that {@code docs/guarantees.md} lists.
+ * somebody pay twice, and a wrong "yes" leaves a customer unpaid. So if the facts allow both, the
+ * answer is "unknown". The few rules that make an exception say so. The rules implement section 5
+ * of {@code docs/internals/protocol.md}, and a <em>limitation</em> is a case that {@code
+ * docs/guarantees.md} lists.
  *
  * <h2>One payment</h2>
  *
