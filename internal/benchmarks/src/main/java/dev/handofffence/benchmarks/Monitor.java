@@ -47,25 +47,7 @@ final class Monitor implements AutoCloseable {
   }
 
   String walPosition() {
-    return db.fetchSingle("SELECT pg_current_wal_flush_lsn()::text").get(0, String.class);
-  }
-
-  /**
-   * Counts the commit records in the WAL, or returns NaN if the server lacks pg_walinspect. The
-   * counters in pg_stat_database are unsuitable, because they lag by up to ten seconds.
-   */
-  double countCommitsSince(String walPosition) {
-    if (db.fetch("SELECT 1 FROM pg_available_extensions WHERE name = 'pg_walinspect'").isEmpty()) {
-      return Double.NaN;
-    }
-    db.execute("CREATE EXTENSION IF NOT EXISTS pg_walinspect");
-    return db.fetchSingle(
-            """
-            SELECT count(*) FROM pg_get_wal_records_info(?::pg_lsn, pg_current_wal_flush_lsn())
-            WHERE resource_manager = 'Transaction' AND record_type = 'COMMIT'
-            """,
-            walPosition)
-        .get(0, double.class);
+    return db.fetchSingle("SELECT pg_current_wal_insert_lsn()::text").get(0, String.class);
   }
 
   /** Counts the executions of statements that match an ILIKE pattern. */
@@ -105,6 +87,20 @@ final class Monitor implements AutoCloseable {
 
   double walBytesSince(String walPosition) {
     return number("SELECT pg_current_wal_insert_lsn() - '" + walPosition + "'::pg_lsn");
+  }
+
+  /**
+   * Returns the size of the queues' tables, with their indexes. A table without rows is left out,
+   * because the next jobs reuse its space.
+   */
+  double storedBytes() {
+    db.execute("VACUUM");
+    return number(
+        """
+        SELECT coalesce(sum(pg_total_relation_size(oid)), 0) FROM pg_class
+        WHERE relkind = 'r' AND reltuples > 0
+          AND (relnamespace = 'durable'::regnamespace OR relname = 'scheduled_tasks')
+        """);
   }
 
   double countPaidOrders() {

@@ -36,7 +36,7 @@ final class PeerDelay implements AutoCloseable {
   /** A row of the table. */
   enum Entrant {
     FENCE(Library.FENCE.title, Contender.FENCE::open),
-    DB_SCHEDULER(Library.DB_SCHEDULER.title, Contender.DEFAULT_DB_SCHEDULER::open),
+    DB_SCHEDULER(Contender.DEFAULT_DB_SCHEDULER.title, Contender.DEFAULT_DB_SCHEDULER::open),
     WOKEN_DB_SCHEDULER("db-scheduler, woken in its own process", DbSchedulerQueue.Woken::new),
     OUTBOX(Library.OUTBOX.title, shop -> new OutboxQueue(shop, Settings.DEFAULT)),
     JOBRUNR(Library.JOBRUNR.title, shop -> new JobRunrQueue(shop, Settings.DEFAULT)),

@@ -38,18 +38,13 @@ final class Report {
     notes.add(sentence);
   }
 
-  /** Returns the workloads whose throughput has been measured. */
-  private List<Workload> workloads() {
-    return rounds.keySet().stream().filter(Workload::measuresThroughput).toList();
-  }
-
   private double median(Workload workload, Library library, ToDoubleFunction<Sample> metric) {
     return median(values(workload, library, metric));
   }
 
   String markdown() {
     String tables =
-        workloads().isEmpty()
+        rounds.isEmpty()
             ? ""
             : "![Jobs per second by workload and library]("
                 + chart
@@ -58,7 +53,7 @@ final class Report {
                 + "\n"
                 + details()
                 + "\n";
-    return tables + steadyCosts() + String.join("\n\n", notes) + "\n";
+    return tables + String.join("\n\n", notes) + "\n";
   }
 
   /**
@@ -77,7 +72,7 @@ final class Report {
 
   private String svg() {
     List<Chart.Group> groups = new ArrayList<>();
-    for (Workload workload : workloads()) {
+    for (Workload workload : rounds.keySet()) {
       List<Chart.Bar> bars = new ArrayList<>();
       for (Library library : workload.libraries()) {
         bars.add(new Chart.Bar(library.title, median(workload, library, Sample::jobsPerSecond)));
@@ -91,7 +86,7 @@ final class Report {
     var table =
         new StringBuilder("| Workload | Throughput relative to db-scheduler | Range | Rounds |\n");
     table.append("| --- | ---: | ---: | ---: |\n");
-    for (Workload workload : workloads()) {
+    for (Workload workload : rounds.keySet()) {
       double[] ratios = sortedRatios(workload);
       table.append(
           format(
@@ -110,16 +105,23 @@ final class Report {
         .toArray();
   }
 
-  /** Describes each workload whose median ratio is below its {@link Workload#minimumRatio}. */
+  /** Describes each bound of a {@link Workload} that its median has missed. */
   List<String> missedBounds() {
     List<String> missed = new ArrayList<>();
-    for (Workload workload : workloads()) {
+    for (Workload workload : rounds.keySet()) {
       double ratio = median(sortedRatios(workload));
       if (ratio < workload.minimumRatio()) {
         missed.add(
             format(
                 "%s reached %.3f of db-scheduler, but must reach %.2f",
                 workload.key(), ratio, workload.minimumRatio()));
+      }
+      double statements = median(workload, Library.FENCE, Sample::statements);
+      if (statements > workload.maximumStatements()) {
+        missed.add(
+            format(
+                "%s ran %.2f statements per job, but may run at most %.1f",
+                workload.key(), statements, workload.maximumStatements()));
       }
     }
     return missed;
@@ -133,7 +135,7 @@ final class Report {
         | --- | --- | ---: | ---: | ---: | ---: | ---: | ---: |
         """
                 .formatted(server));
-    for (Workload workload : workloads()) {
+    for (Workload workload : rounds.keySet()) {
       for (Library library : workload.libraries()) {
         table.append(
             format(
@@ -149,31 +151,6 @@ final class Report {
       }
     }
     return table.toString().replace("NaN", "n/a");
-  }
-
-  private String steadyCosts() {
-    Workload workload = Workload.STEADY;
-    if (!rounds.containsKey(workload)) {
-      return "";
-    }
-    var table = new StringBuilder("| " + workload.title);
-    table.append(
-        " | Statements/job | Commits/job | JVM CPU (ms/job) | "
-            + server
-            + " CPU (ms/job) | Rounds |\n");
-    table.append("| --- | ---: | ---: | ---: | ---: | ---: |\n");
-    for (Library library : workload.libraries()) {
-      table.append(
-          format(
-              "| %s | %.1f | %.1f | %.2f | %.2f | %d |\n",
-              library.title,
-              median(workload, library, Sample::statements),
-              median(workload, library, Sample::commits),
-              median(workload, library, Sample::jvmCpuMillis),
-              median(workload, library, Sample::serverCpuMillis),
-              values(workload, library, Sample::statements).length));
-    }
-    return table.toString().replace("NaN", "n/a") + "\n";
   }
 
   private double[] values(Workload workload, Library library, ToDoubleFunction<Sample> metric) {

@@ -1,10 +1,9 @@
 package dev.handofffence.benchmarks;
 
 /**
- * The result of measuring one workload on one library. The CPU times and the numbers of statements
- * and commits are per job.
+ * The result of measuring one workload on one library. The CPU times and the number of statements
+ * are per job.
  *
- * @param commits the commits of transactions that wrote, or NaN if they were not counted
  * @param profile the cost of each SQL statement, as CSV
  */
 record Sample(
@@ -13,6 +12,5 @@ record Sample(
     double jvmCpuMillis,
     double serverCpuMillis,
     double statements,
-    double commits,
     double heapMegabytes,
     String profile) {}

@@ -10,6 +10,16 @@ import java.util.stream.Stream;
  * is db-scheduler, the first column is compared with its figure in the same round.
  */
 enum Scenario {
+  SIZING(
+      Kind.SIZING,
+      0,
+      0,
+      List.of(
+          Contender.FENCE,
+          Contender.UNPREPARED,
+          Contender.DEFAULT_DB_SCHEDULER,
+          Contender.DB_SCHEDULER)),
+  STARTUP(Kind.STARTUP, 0, 0, List.of(Contender.FENCE, Contender.DEFAULT_DB_SCHEDULER)),
   CHECKOUT(Kind.CHECKOUT, 0, 10, List.of(Contender.FENCE, Contender.DB_SCHEDULER)),
   CHECKOUT_FEATURES(
       Kind.CHECKOUT,
@@ -36,6 +46,14 @@ enum Scenario {
 
   /** What a trial does, with the titles of the figures that it returns. */
   enum Kind {
+    SIZING(
+        "Database CPU at five payments per second (% of a core)",
+        "Database CPU when idle (% of a core)",
+        "WAL per payment (KB)",
+        "Storage per payment (KB)",
+        "Statements per payment",
+        "Statements in an idle minute"),
+    STARTUP("Time to the first charge (ms)", "First jOOQ query before that (ms)"),
     CHECKOUT("Median checkout (ms)", "p99 (ms)"),
     BACKLOG("Orders paid per second"),
     SLOW_CALLBACK("Orders paid per second", "Most orders charged but not paid"),
@@ -72,6 +90,11 @@ enum Scenario {
     this.roundTrip = Duration.ofMillis(roundTripMillis);
     this.commit = Duration.ofMillis(commitMillis);
     this.contenders = contenders;
+  }
+
+  /** Returns the contender with which the others are compared, unless it is Handoff Fence. */
+  Contender last() {
+    return contenders.get(contenders.size() - 1);
   }
 
   /** The name on the command line. */

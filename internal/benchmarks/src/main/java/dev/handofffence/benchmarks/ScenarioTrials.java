@@ -14,6 +14,7 @@ import java.util.Queue;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -24,6 +25,9 @@ final class ScenarioTrials implements AutoCloseable {
 
   private static final int WORKER_POOL_SIZE = 10;
   private static final int WEB_POOL_SIZE = 20;
+
+  /** The payments per second in {@link Scenario#SIZING}. */
+  private static final int SIZING_RATE = 5;
 
   /** The payments per second in {@link Scenario#LONG_REPORT}. */
   private static final int LONG_REPORT_RATE = 50;
@@ -64,7 +68,7 @@ final class ScenarioTrials implements AutoCloseable {
     database.create();
     this.monitor = new Monitor(database);
     this.reader = database.connectAsSuperuser();
-    this.url = database.url().replaceFirst(":\\d+/", ":" + port + "/");
+    this.url = contender.configure(database.url().replaceFirst(":\\d+/", ":" + port + "/"));
     if (scenario.kind == Scenario.Kind.LONG_REPORT) {
       monitor.execute(History.KEEP_STATISTICS);
     }
@@ -109,6 +113,8 @@ final class ScenarioTrials implements AutoCloseable {
     trials++;
     try {
       return switch (scenario.kind) {
+        case SIZING -> sizing();
+        case STARTUP -> Startup.measure(contender, url, orders++);
         case CHECKOUT -> checkout();
         case BACKLOG -> backlog();
         case SLOW_CALLBACK -> slowCallback();
@@ -120,6 +126,53 @@ final class ScenarioTrials implements AutoCloseable {
     } finally {
       endTrial();
     }
+  }
+
+  private List<Double> sizing() throws Exception {
+    Shop worker = shop(Workload.PAYMENT, WORKER_POOL_SIZE);
+    opened.push(contender.startWorker(worker));
+    Checkout checkout = openCheckout();
+    double stored = monitor.storedBytes();
+    int warmUp = scaled(1_500); // so many that the size of a page does not distort the storage
+    pay(checkout, worker, 150, warmUp);
+
+    int payments = scaled(100);
+    String wal = monitor.walPosition();
+    Cost busy = measure(() -> pay(checkout, worker, SIZING_RATE, payments));
+    double walBytes = monitor.walBytesSince(wal);
+
+    Thread.sleep(scaled(5_000)); // lets the worker lengthen its polling interval
+    int idleMillis = scaled(30_000);
+    Cost idle = measure(() -> Thread.sleep(idleMillis));
+    return List.of(
+        100 * busy.cpuMillis / (1_000.0 * payments / SIZING_RATE),
+        100 * idle.cpuMillis / idleMillis,
+        walBytes / 1_000 / payments,
+        (monitor.storedBytes() - stored) / 1_000 / (warmUp + payments),
+        busy.statements / payments,
+        idle.statements * 60_000 / idleMillis);
+  }
+
+  private record Cost(double cpuMillis, double statements) {}
+
+  private interface Phase {
+    void run() throws Exception;
+  }
+
+  private Cost measure(Phase phase) throws Exception {
+    monitor.resetStatements();
+    double cpu = monitor.serverCpuMillis();
+    phase.run();
+    return new Cost(monitor.serverCpuMillis() - cpu, monitor.countStatements("%"));
+  }
+
+  /** Waits for the charges without a query, whose CPU time would count as the library's. */
+  private void pay(Checkout checkout, Shop worker, int perSecond, int count) throws Exception {
+    CountDownLatch charges = new CountDownLatch(count);
+    worker.onCharge(order -> charges.countDown());
+    placeOrders(checkout, perSecond, count);
+    Shop.await(charges);
+    monitor.awaitNoRows(checkout.queue.unfinishedJobs());
   }
 
   private List<Double> checkout() throws Exception {

@@ -30,8 +30,6 @@ final class Shop implements AutoCloseable {
 
   static final int CUSTOMERS = 1000;
 
-  private static final int STEADY_JOBS_PER_SECOND = 5;
-
   private static final String RECORD_EFFECTS =
       """
       UPDATE orders SET paid = job.paid
@@ -58,7 +56,6 @@ final class Shop implements AutoCloseable {
   private final Queue<Long> latencyNanos = new ConcurrentLinkedQueue<>();
   private final Queue<Integer> charges = new ConcurrentLinkedQueue<>();
   private final Map<Integer, Integer> failures = new ConcurrentHashMap<>();
-  private volatile long measurementStartNanos;
   private volatile int readsBeforeUpdate;
   private volatile IntConsumer onCommit = order -> {};
   private volatile IntConsumer onCharge = order -> {};
@@ -89,14 +86,6 @@ final class Shop implements AutoCloseable {
     startTimer(order);
     placeOrder(queue, order);
     stopTimer(order);
-  }
-
-  /** Places an order at its time in a steady sequence of arrivals. */
-  void placeOrderOnSchedule(JobQueue queue, int order) {
-    awaitMeasurement();
-    long offset = TimeUnit.SECONDS.toNanos(order + 1L) / STEADY_JOBS_PER_SECOND;
-    sleep(measurementStartNanos + offset - System.nanoTime());
-    placeOrder(queue, order);
   }
 
   void placeOrder(JobQueue queue, int order) {
@@ -238,13 +227,9 @@ final class Shop implements AutoCloseable {
    * that the worker's startup time is not measured.
    */
   void startTimer(int order) {
-    awaitMeasurement();
-    startNanos.putIfAbsent(order, System.nanoTime());
-  }
-
-  private void awaitMeasurement() {
     firstJob.countDown();
     await(measurementStarted);
+    startNanos.putIfAbsent(order, System.nanoTime());
   }
 
   void stopTimer(int order) {
@@ -260,7 +245,6 @@ final class Shop implements AutoCloseable {
   }
 
   void startMeasurement() {
-    measurementStartNanos = System.nanoTime();
     measurementStarted.countDown();
   }
 
@@ -345,7 +329,7 @@ final class Shop implements AutoCloseable {
     }
   }
 
-  private static void await(CountDownLatch latch) {
+  static void await(CountDownLatch latch) {
     try {
       if (!latch.await(5, TimeUnit.MINUTES)) {
         throw new IllegalStateException("Timed out waiting for " + latch.getCount() + " jobs");

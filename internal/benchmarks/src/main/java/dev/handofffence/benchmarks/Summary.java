@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 final class Summary {
 
   static final Section SECTION = new Section("summary");
+  static final Section SIZING = new Section(Scenario.SIZING.key());
   static final String CHART = "images/payments.svg";
 
   private static final String PAID = "Orders paid per second";
@@ -45,13 +46,11 @@ final class Summary {
               RATE,
               List.of(
                   new Source(
-                      PeerThroughput.SECTION, "", PeerThroughput.Entrant.FENCE_BATCH.title()),
+                      PeerThroughput.SECTION,
+                      "",
+                      PeerThroughput.Entrant.FENCE_BATCH.title(),
+                      Library.DB_SCHEDULER.title),
                   Source.of(Workload.BATCH_PAYMENT))),
-          new Row(
-              "Light load: five payments per second",
-              CPU,
-              SERVER_CPU,
-              List.of(new Source(Report.SECTION, ""))),
           Row.of("Default settings, slow completion callback", Scenario.SLOW_CALLBACK),
           Row.of("A request enqueues a payment", Scenario.CHECKOUT));
 
@@ -64,7 +63,8 @@ final class Summary {
       String details = Files.readString(page);
       Files.createDirectories(summary.resolveSibling("images"));
       Files.writeString(summary.resolveSibling(CHART), chart(details));
-      Files.writeString(summary, SECTION.replace(Files.readString(summary), markdown(details)));
+      String text = SECTION.replace(Files.readString(summary), markdown(details));
+      Files.writeString(summary, SIZING.replace(text, sizing(details)));
     }
   }
 
@@ -101,6 +101,24 @@ final class Summary {
         + delays(details);
   }
 
+  /** Returns the first four figures of the scenario, with a column for each contender. */
+  static String sizing(String details) {
+    Source source = new Source(SIZING, "");
+    List<Contender> contenders =
+        List.of(Contender.FENCE, Contender.DB_SCHEDULER, Contender.DEFAULT_DB_SCHEDULER);
+    var table = new StringBuilder("| Measure |");
+    contenders.forEach(contender -> table.append(" " + contender.title + " |"));
+    table.append("\n| --- |").append(" ---: |".repeat(contenders.size())).append("\n");
+    for (String measure : Scenario.SIZING.kind.columns.subList(0, 4)) {
+      table.append("| " + measure + " |");
+      for (Contender contender : contenders) {
+        table.append(" " + source.figure(details, contender.title, measure).orElse("n/a") + " |");
+      }
+      table.append("\n");
+    }
+    return table.toString();
+  }
+
   private static String delays(String details) {
     String table =
         PeerDelay.SECTION
@@ -120,11 +138,12 @@ final class Summary {
    *
    * @param prefix the cells before the library's name
    * @param fence the name of the row that stands for Handoff Fence
+   * @param peer the name of the row that stands for db-scheduler
    */
-  private record Source(Section section, String prefix, String fence) {
+  private record Source(Section section, String prefix, String fence, String peer) {
 
     Source(Section section, String prefix) {
-      this(section, prefix, Library.FENCE.title);
+      this(section, prefix, Library.FENCE.title, Library.DB_SCHEDULER.title);
     }
 
     static Source of(Workload workload) {
@@ -153,14 +172,15 @@ final class Summary {
 
     static Row of(String situation, Scenario scenario) {
       String column = scenario.kind.columns.get(0);
-      return new Row(
-          situation, column, column, List.of(new Source(new Section(scenario.key()), "")));
+      var source =
+          new Source(new Section(scenario.key()), "", Library.FENCE.title, scenario.last().title);
+      return new Row(situation, column, column, List.of(source));
     }
 
     Optional<String> markdown(String details) {
       for (Source source : sources) {
         Optional<String> fence = source.figure(details, source.fence, column);
-        Optional<String> peer = source.figure(details, Library.DB_SCHEDULER.title, column);
+        Optional<String> peer = source.figure(details, source.peer, column);
         if (fence.isPresent() && peer.isPresent()) {
           return Optional.of(
               Report.format(

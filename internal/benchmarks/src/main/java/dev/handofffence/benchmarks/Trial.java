@@ -33,9 +33,7 @@ final class Trial {
     try (var monitor = new Monitor(database);
         var shop = new Shop(pools, workload, jobs)) {
       JobQueue queue = library.open(shop);
-      if (workload == Workload.STEADY) {
-        monitor.checkpoint();
-      } else if (workload != Workload.ENQUEUE) {
+      if (workload != Workload.ENQUEUE) {
         createBacklog(shop, queue, jobs);
       }
       System.gc();
@@ -56,13 +54,9 @@ final class Trial {
 
   /** Starts the threads that place orders during the measurement, if the workload has any. */
   private static AutoCloseable startProducers(Shop shop, JobQueue queue, int jobs) {
-    return switch (shop.workload) {
-      case ENQUEUE ->
-          inParallel(PRODUCERS, orders(0, jobs), order -> shop.placeOrderNow(queue, order));
-      case STEADY ->
-          inParallel(1, orders(0, jobs), order -> shop.placeOrderOnSchedule(queue, order));
-      default -> () -> {};
-    };
+    return shop.workload == Workload.ENQUEUE
+        ? inParallel(PRODUCERS, orders(0, jobs), order -> shop.placeOrderNow(queue, order))
+        : () -> {};
   }
 
   private static Sample measure(Shop shop, JobQueue queue, Monitor monitor, int jobs)
@@ -71,7 +65,6 @@ final class Trial {
     awaitIdleJvm();
     HEAP_POOLS.forEach(MemoryPoolMXBean::resetPeakUsage);
     monitor.resetStatements();
-    String walStart = monitor.walPosition();
     double serverCpu = monitor.serverCpuMillis();
     double jvmCpu = Monitor.cpuMillis(ProcessHandle.current());
     long start = System.nanoTime();
@@ -83,15 +76,16 @@ final class Trial {
     double seconds = (System.nanoTime() - start) / 1e9;
     jvmCpu = Monitor.cpuMillis(ProcessHandle.current()) - jvmCpu;
     serverCpu = monitor.serverCpuMillis() - serverCpu;
+    double statements = monitor.countStatements("%");
+    if (statements == 0) {
+      throw new IllegalStateException("No statement was counted. Check pg_stat_statements.track.");
+    }
     return new Sample(
         jobs / seconds,
         shop.p99Millis(),
         jvmCpu / jobs,
         serverCpu / jobs,
-        monitor.countStatements("%") / jobs,
-        shop.workload.measuresThroughput()
-            ? Double.NaN
-            : monitor.countCommitsSince(walStart) / jobs,
+        statements / jobs,
         HEAP_POOLS.stream().mapToLong(pool -> pool.getPeakUsage().getUsed()).sum() / 1e6,
         monitor.profile(jobs));
   }

@@ -23,8 +23,7 @@ enum Workload {
   SPRING_HANDOFF("Handoff and send, Spring", 6_000),
   ENQUEUE("Enqueue in a transaction", 8_000),
   EMPTY("Empty jobs", 40_000),
-  FAILING("One retry, then a failure", 10_000),
-  STEADY("Five payments per second", 50);
+  FAILING("One retry, then a failure", 10_000);
 
   final String title;
   final int jobs;
@@ -51,22 +50,33 @@ enum Workload {
     return this == SPRING_PAYMENT || this == JPA_PAYMENT || this == SPRING_HANDOFF;
   }
 
-  /** Whether jobs are processed as fast as possible. Otherwise, only their cost is measured. */
-  boolean measuresThroughput() {
-    return this != STEADY;
-  }
-
   /** The JPA entities lack the distribution column. */
   boolean runsOnCitus() {
     return this != JPA_PAYMENT;
   }
 
-  /** The lowest acceptable throughput relative to db-scheduler; 0 if there is no bound. */
+  /**
+   * The lowest acceptable throughput relative to db-scheduler; 0 if there is no bound. The median
+   * of {@link #PAYMENT} varies from 0.45 to 0.62 between runs, so a higher bound would fail by
+   * chance.
+   */
   double minimumRatio() {
     return switch (this) {
-      case PAYMENT -> 0.50;
+      case PAYMENT -> 0.42;
       case BATCH_PAYMENT -> 0.78;
       default -> 0;
+    };
+  }
+
+  /**
+   * The most statements that Handoff Fence may run for each job. Unlike the throughput, this count
+   * hardly varies, so it reveals one additional statement for each payment.
+   */
+  double maximumStatements() {
+    return switch (this) {
+      case PAYMENT -> 8.9;
+      case BATCH_PAYMENT -> 5.9;
+      default -> Double.POSITIVE_INFINITY;
     };
   }
 

@@ -32,27 +32,28 @@ class ReportTest {
 
   @Test
   void eachKindOfCallback_hasItsOwnBound() {
-    var samples = Map.of(Library.FENCE, sample(50), Library.DB_SCHEDULER, sample(100));
+    var samples = Map.of(Library.FENCE, sample(41), Library.DB_SCHEDULER, sample(100));
     report.addRound(Workload.PAYMENT, samples);
     report.addRound(Workload.BATCH_PAYMENT, samples);
 
     assertThat(report.missedBounds())
-        .containsExactly("batch-payment reached 0.500 of db-scheduler, but must reach 0.78");
+        .containsExactly(
+            "payment reached 0.410 of db-scheduler, but must reach 0.42",
+            "batch-payment reached 0.410 of db-scheduler, but must reach 0.78");
   }
 
   @Test
-  void steadyWorkload_reportsCostsInsteadOfThroughput() {
+  void oneMoreStatementPerPayment_missesABoundAtAnySpeed() {
     report.addRound(
-        Workload.STEADY,
+        Workload.PAYMENT,
         Map.of(
-            Library.FENCE, new Sample(5, 1, 2, 3, 14, 5, 1, ""),
-            Library.DB_SCHEDULER, new Sample(5, 1, 1, 2, 8, Double.NaN, 1, "")));
+            Library.FENCE,
+            new Sample(100, 1, 1, 1, 9.2, 1, ""),
+            Library.DB_SCHEDULER,
+            sample(100)));
 
-    assertThat(report.markdown())
-        .contains(
-            "| Handoff Fence | 14.0 | 5.0 | 2.00 | 3.00 | 1 |",
-            "| db-scheduler | 8.0 | n/a | 1.00 | 2.00 | 1 |")
-        .doesNotContain("Throughput", "Jobs/s");
+    assertThat(report.missedBounds())
+        .containsExactly("payment ran 9.20 statements per job, but may run at most 8.9");
   }
 
   @Test
@@ -110,6 +111,8 @@ class ReportTest {
 
     assertThat(Summary.SECTION.read(Files.readString(DOCS.resolve("performance.md"))))
         .isEqualToIgnoringNewLines(Summary.markdown(details));
+    assertThat(Summary.SIZING.read(Files.readString(DOCS.resolve("performance.md"))))
+        .isEqualToIgnoringNewLines(Summary.sizing(details));
     assertThat(DOCS.resolve(Summary.CHART))
         .content()
         .isEqualToIgnoringNewLines(Summary.chart(details));
@@ -196,6 +199,6 @@ class ReportTest {
   }
 
   private static Sample sample(double rate) {
-    return new Sample(rate, 1, 1, Double.NaN, 1, 1, 1, "");
+    return new Sample(rate, 1, 1, Double.NaN, 1, 1, "");
   }
 }
