@@ -26,10 +26,12 @@ final class LastRequestServer implements AutoCloseable {
 
   private final ServerSocket server = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
   private final String answer;
+  private final String body;
   private volatile boolean hasTakenARequest;
 
-  LastRequestServer(String answer) throws IOException {
+  LastRequestServer(String answer, String body) throws IOException {
     this.answer = answer;
+    this.body = body;
     Thread thread = new Thread(this::serve, "provider");
     thread.setDaemon(true);
     thread.start();
@@ -55,7 +57,7 @@ final class LastRequestServer implements AutoCloseable {
         if (answer.equals(RESET)) {
           client.setSoLinger(true, 0);
         } else if (!answer.equals(CLOSE)) {
-          respond(client, answer, "");
+          respond(client, answer, body);
         }
       } catch (IOException e) {
         return; // the test has ended

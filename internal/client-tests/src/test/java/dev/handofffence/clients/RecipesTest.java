@@ -262,17 +262,20 @@ final class RecipesTest extends StubbedProviders {
 
   /**
    * The provider takes a request and stops listening. A client that tries again by itself, or
-   * follows the redirect, now fails to connect.
+   * follows the redirect, now fails to connect. One that can parse the body must not take it for a
+   * success, as Twilio's SDK does with a redirect.
    */
   @ParameterizedTest
   @EnumSource
   void providerThatStopsAfterTheRequest_leavesTheEffectUnknown(Recipe recipe) throws IOException {
     for (String answer : LastRequestServer.ANSWERS) {
-      try (LastRequestServer provider = new LastRequestServer(answer)) {
-        url = provider.url();
+      for (String body : List.of("", "{}")) {
+        try (LastRequestServer provider = new LastRequestServer(answer, body)) {
+          url = provider.url();
 
-        assertThat(run(jobOf(recipe)).effect()).as(answer).isEqualTo(Effect.UNKNOWN);
-        assertThat(provider.hasTakenARequest()).as(answer).isTrue();
+          assertThat(run(jobOf(recipe)).effect()).as(answer + body).isEqualTo(Effect.UNKNOWN);
+          assertThat(provider.hasTakenARequest()).as(answer + body).isTrue();
+        }
       }
     }
   }

@@ -32,11 +32,11 @@ final class TwilioRecipe {
     return WorkDefinition.of(CONTRACT)
         .alwaysAuthorized()
         .send(
-            work ->
-                succeeded(
-                    Message.creator(new PhoneNumber(work.payload()), from, "Shipped")
-                        .create(twilio)
-                        .getSid()))
+            work -> {
+              var message = Message.creator(new PhoneNumber(work.payload()), from, "Shipped");
+              String sid = message.create(twilio).getSid(); // null after a redirect
+              return sid == null ? ambiguous("no_sid") : succeeded(sid);
+            })
         .reference(sid -> sid)
         .ifThrown(
             ApiException.class,
