@@ -81,7 +81,8 @@ final class Chaos {
   }
 
   /**
-   * Injects faults for the given duration.
+   * Injects faults for at least the given duration. It finishes the last round, so that even a
+   * short run on a slow machine has every type of fault.
    *
    * @param check runs before each fault, and throws if part of the test has failed unexpectedly
    * @return the count and duration of each fault type
@@ -90,16 +91,14 @@ final class Chaos {
     startWorkers();
     fleet.awaitStart();
     long endsAt = System.nanoTime() + duration.toNanos();
-    while (System.nanoTime() - endsAt < 0) {
+    do {
       for (FaultType fault : round()) {
-        if (System.nanoTime() - endsAt < 0) {
-          fleet.resumeDue();
-          check.run();
-          injectAndMeasure(fault);
-          Retries.pause(100 + random.nextInt(500));
-        }
+        fleet.resumeDue();
+        check.run();
+        injectAndMeasure(fault);
+        Retries.pause(100 + random.nextInt(500));
       }
-    }
+    } while (System.nanoTime() - endsAt < 0);
     return injected.entrySet().stream()
         .map(e -> "%s %s".formatted(e.getKey(), format(e.getValue())))
         .collect(Collectors.joining(", "));

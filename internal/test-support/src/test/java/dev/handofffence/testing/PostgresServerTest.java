@@ -50,6 +50,18 @@ class PostgresServerTest {
     }
   }
 
+  /** Otherwise, the workflow's jobs for newer versions could pass on the default one. */
+  @Test
+  @Tag("slow")
+  void embeddedServer_hasTheVersionThatTheBuildSelects() throws SQLException {
+    try (PostgresServer embedded = PostgresServer.startDurable()) {
+      String version = queryString(embedded.superuser("postgres"), "SHOW server_version");
+
+      // The third number of pg.version is the revision of the package.
+      assertThat(System.getProperty("pg.version")).as("pg.version").startsWith(version + ".");
+    }
+  }
+
   @Test
   @Tag("slow")
   void durableServer_survivesACrashAndARestart() throws SQLException {

@@ -1,6 +1,7 @@
 package dev.handofffence.test.soak;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import dev.handofffence.testing.Seed;
 import dev.handofffence.testing.SourceFiles;
@@ -22,6 +23,11 @@ class RandomHistoriesTest {
   @Test
   void effects_matchTheProvidersRecords_exceptInDocumentedCases() {
     new Simulation(Seed.value(), 200).run();
+  }
+
+  @Test
+  void simulationWithoutHistories_isRefused() {
+    assertThatIllegalArgumentException().isThrownBy(() -> new Simulation(1, 0).run());
   }
 
   /** Keeps a change to the library from breaking {@link MutationSoak} unnoticed. */

@@ -25,6 +25,16 @@ public record Simulation(long seed, int histories, List<String> schemaChanges) i
   /** The oracle lists all jobs of a scope at once, and a list holds 1,000. */
   private static final int ROUND_SIZE = 1_000;
 
+  /** A smaller round has no customer to give an ordering key to. */
+  private static final int MIN_HISTORIES = 20;
+
+  public Simulation {
+    if (histories < MIN_HISTORIES) {
+      throw new IllegalArgumentException(
+          "A simulation needs at least " + MIN_HISTORIES + " histories, not " + histories);
+    }
+  }
+
   Simulation(long seed, int histories) {
     this(seed, histories, List.of());
   }
