@@ -117,7 +117,7 @@ abstract class Events {
   }
 
   @AfterAll
-  void stop() {
+  void stop() throws IOException {
     cluster.close();
   }
 }

@@ -25,8 +25,11 @@ class SingleServerPatroniIT extends Events {
     return single.start();
   }
 
+  /** Stops the server first, because its process ID is in a file on the disk. */
   @AfterAll
-  void unmount() throws IOException {
+  @Override
+  void stop() throws IOException {
+    super.stop();
     asRoot("umount --lazy '" + disk + "'");
   }
 
