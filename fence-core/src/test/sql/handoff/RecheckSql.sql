@@ -38,7 +38,7 @@ select
     when not ((d.lease_expires_at > pg_catalog.clock_timestamp()) is true) then 'LEASE_EXPIRED'
     when ((d.deadline_at <= pg_catalog.clock_timestamp()) is true) then 'DEADLINE_PASSED'
     when p.state is null then 'PERMIT_ABSENT'
-    when p.state <> cast('admitted' as durable.permit_state) then 'PERMIT_SETTLED'
+    when p.state <> cast('admitted' as durable.permit_state) then 'PERMIT_ENDED'
     when d.may_send = false then 'EFFECT_CONFIRMED'
   end as refusal,
   (pg_catalog.current_setting('transaction_read_only') = 'off') as is_primary

@@ -665,7 +665,7 @@ insert into durable.permit (
   work_id,
   lease_generation,
   state,
-  settled_at,
+  ended_at,
   resolved_at,
   result,
   code,
@@ -677,7 +677,7 @@ select
   bound.work_id,
   bound.lease_generation,
   cast(bound.state as durable.permit_state),
-  bound.settled_at,
+  bound.ended_at,
   bound.resolved_at,
   bound.result,
   bound.code,
@@ -701,7 +701,7 @@ from unnest(
     as text[]
   ),
   cast(
-    :bound_settled_at
+    :bound_ended_at
     as timestamp with time zone[]
   ),
   cast(
@@ -729,7 +729,7 @@ from unnest(
   work_id,
   lease_generation,
   state,
-  settled_at,
+  ended_at,
   resolved_at,
   result,
   code,
@@ -1124,7 +1124,7 @@ where (
 update durable.permit
 set
   state = cast(bound.state as durable.permit_state),
-  settled_at = coalesce(durable.permit.settled_at, bound.settled_at),
+  ended_at = coalesce(durable.permit.ended_at, bound.ended_at),
   resolved_at = bound.resolved_at,
   result = bound.result,
   code = coalesce(durable.permit.code, bound.code),
@@ -1152,7 +1152,7 @@ from unnest(
     as text[]
   ),
   cast(
-    :bound_settled_at
+    :bound_ended_at
     as timestamp with time zone[]
   ),
   cast(
@@ -1184,7 +1184,7 @@ from unnest(
   work_id,
   lease_generation,
   state,
-  settled_at,
+  ended_at,
   resolved_at,
   result,
   code,

@@ -124,8 +124,8 @@ select
   durable.permit.work_id,
   case
     when (
-      coalesce(durable.permit.resolved_at, durable.permit.settled_at) >= cast(:from_time as timestamp with time zone)
-      and coalesce(durable.permit.resolved_at, durable.permit.settled_at) < cast(:to_time as timestamp with time zone)
+      coalesce(durable.permit.resolved_at, durable.permit.ended_at) >= cast(:from_time as timestamp with time zone)
+      and coalesce(durable.permit.resolved_at, durable.permit.ended_at) < cast(:to_time as timestamp with time zone)
     ) then (
       select (durable.work.contract_name = any (
         cast(

@@ -33,7 +33,7 @@ public interface PermitView {
   Optional<Instant> handedOffAt();
 
   /** {@return when the outcome was first recorded; empty while the attempt is running} */
-  Optional<Instant> settledAt();
+  Optional<Instant> endedAt();
 
   /** {@return the code with which the attempt ended; later evidence does not change it} */
   Optional<String> code();

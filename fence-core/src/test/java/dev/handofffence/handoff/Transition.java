@@ -25,7 +25,7 @@ enum Transition {
       SELECT 1 FROM durable.dispatch WHERE %1$s FOR UPDATE;
       UPDATE durable.dispatch SET state = 'suspended', reason = 'scope_disabled', lease_owner = NULL,
           revision = revision + 1, effect = 'unknown' WHERE %1$s;
-      UPDATE durable.permit SET state = 'unknown', settled_at = clock_timestamp() WHERE %1$s
+      UPDATE durable.permit SET state = 'unknown', ended_at = clock_timestamp() WHERE %1$s
       """),
 
   /** An operator requests cancellation of the leased job. */
@@ -54,7 +54,7 @@ enum Transition {
       """
       SELECT 1 FROM durable.dispatch WHERE %1$s FOR UPDATE;
       DELETE FROM durable.dispatch WHERE %1$s;
-      UPDATE durable.permit SET state = 'applied', settled_at = clock_timestamp() WHERE %1$s
+      UPDATE durable.permit SET state = 'applied', ended_at = clock_timestamp() WHERE %1$s
       """);
 
   private final Problem refusal;

@@ -196,7 +196,7 @@ class RetryTimeTest {
   }
 
   private static Duration dueAfterOutcome(UUID work) {
-    return difference("d.due_at", "max(p.settled_at)", work);
+    return difference("d.due_at", "max(p.ended_at)", work);
   }
 
   private static Duration difference(String later, String earlier, UUID work) {

@@ -72,7 +72,7 @@ class CompletionPlansTest {
         WITH finished AS (DELETE FROM durable.dispatch RETURNING scope_key, work_id, contract_key),
             events AS (INSERT INTO durable.completion_event (scope_key, work_id, contract_key, revision, due_at)
                 SELECT scope_key, work_id, contract_key, 3, now() FROM finished)
-        INSERT INTO durable.permit (scope_key, work_id, lease_generation, attempt, epoch_no, granted_at, settled_at, state)
+        INSERT INTO durable.permit (scope_key, work_id, lease_generation, attempt, epoch_no, granted_at, ended_at, state)
         SELECT scope_key, work_id, 1, 1, 1, now(), now(), 'applied' FROM finished
         """);
   }

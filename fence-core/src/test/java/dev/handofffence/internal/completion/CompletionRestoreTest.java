@@ -55,7 +55,7 @@ class CompletionRestoreTest {
           """
           WITH finished AS (DELETE FROM durable.dispatch RETURNING scope_key, work_id, contract_key, revision),
                event AS (INSERT INTO durable.completion_event (scope_key, work_id, contract_key, revision) SELECT * FROM finished)
-          INSERT INTO durable.permit (scope_key, work_id, lease_generation, attempt, epoch_no, granted_at, settled_at, state)
+          INSERT INTO durable.permit (scope_key, work_id, lease_generation, attempt, epoch_no, granted_at, ended_at, state)
           SELECT scope_key, work_id, 1, 1, 1, now(), now(), 'applied' FROM finished
           """);
       var backlog =

@@ -104,7 +104,7 @@ final class History {
         INSERT INTO durable.work (enqueued_at, scope_key, contract_key, work_id, fingerprint, contract_name, idempotency_key, payload)
         SELECT at, scope_key, contract_key, id, fingerprint, contract_name, gen_random_uuid(), payload
         FROM past, (SELECT * FROM durable.work LIMIT 1) w;
-        INSERT INTO durable.permit (granted_at, settled_at, scope_key, lease_generation, attempt, epoch_no, state, work_id, lease_owner, result)
+        INSERT INTO durable.permit (granted_at, ended_at, scope_key, lease_generation, attempt, epoch_no, state, work_id, lease_owner, result)
         SELECT at, at, scope_key, 1, 1, epoch_no, state, id, lease_owner, result
         FROM past, (SELECT * FROM durable.permit WHERE state = 'applied' LIMIT 1) p;
         INSERT INTO durable.handoff (recorded_at, scope_key, handoff_id, lease_generation, work_id)

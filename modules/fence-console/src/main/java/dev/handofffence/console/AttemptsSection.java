@@ -54,7 +54,7 @@ record AttemptsSection(WorkDetails details, List<WorkError> errors, boolean show
             "Cleared to send",
             permit.handedOffAt().map(Labels::timestamp).orElse(Html.of("None recorded"))));
     permit
-        .settledAt()
+        .endedAt()
         .ifPresent(time -> entries.add(Layout.detail("Finished", Labels.timestamp(time))));
     permit
         .reference()

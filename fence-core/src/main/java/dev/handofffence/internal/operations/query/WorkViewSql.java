@@ -72,7 +72,7 @@ public final class WorkViewSql {
       coalesce(
               WORK_STATE.FINISHED_AT,
               when(WORK_STATE.STATE.eq(inline("suspended")), WORK_STATE.DUE_AT),
-              fromLatestPermit(coalesce(PERMIT.RESOLVED_AT, PERMIT.SETTLED_AT, PERMIT.GRANTED_AT)),
+              fromLatestPermit(coalesce(PERMIT.RESOLVED_AT, PERMIT.ENDED_AT, PERMIT.GRANTED_AT)),
               WORK_STATE.ENQUEUED_AT)
           .as("changed_at");
 

@@ -142,7 +142,7 @@ sealed interface Fact {
    *     locked out
    * @param worker the worker that claimed the job; null if the store created the permit to record
    *     evidence of an effect
-   * @param settledAt the time of the last state change; null while the permit is admitted
+   * @param endedAt the time of the last state change; null while the permit is admitted
    */
   record Permit(
       Instant at,
@@ -151,7 +151,7 @@ sealed interface Fact {
       int epoch,
       @Nullable UUID worker,
       String state,
-      @Nullable Instant settledAt)
+      @Nullable Instant endedAt)
       implements Fact {
 
     boolean is(String expected) {
@@ -169,12 +169,12 @@ sealed interface Fact {
           && Objects.equals(row.lease.worker, worker);
     }
 
-    boolean isSettledBefore(Instant time) {
-      return settledAt != null && settledAt.isBefore(time);
+    boolean hasEndedBefore(Instant time) {
+      return endedAt != null && endedAt.isBefore(time);
     }
 
-    boolean isSettledAfter(Instant time) {
-      return settledAt != null && settledAt.isAfter(time);
+    boolean hasEndedAfter(Instant time) {
+      return endedAt != null && endedAt.isAfter(time);
     }
   }
 

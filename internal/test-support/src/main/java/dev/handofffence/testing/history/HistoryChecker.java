@@ -131,7 +131,7 @@ public final class HistoryChecker {
             work.all(Fact.Dispatch.class).map(row -> Instant.MAX),
             work.all(Fact.Finished.class).map(Fact::at),
             work.all(Fact.Effect.class).map(Fact::at),
-            work.all(Fact.Permit.class).flatMap(permit -> Stream.ofNullable(permit.settledAt())))
+            work.all(Fact.Permit.class).flatMap(permit -> Stream.ofNullable(permit.endedAt())))
         .flatMap(times -> times)
         .max(Comparator.naturalOrder())
         .orElse(Instant.MAX);

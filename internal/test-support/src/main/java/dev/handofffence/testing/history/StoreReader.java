@@ -109,7 +109,7 @@ final class StoreReader {
           JOIN durable.work USING (scope_key, work_id)
           JOIN durable.provider_contract USING (contract_name)
           JOIN durable.provider d USING (provider),
-          LATERAL (VALUES ('concurrency', false, d.concurrency, p.settled_at), ('concurrency', true, d.scope_concurrency, p.settled_at),
+          LATERAL (VALUES ('concurrency', false, d.concurrency, p.ended_at), ('concurrency', true, d.scope_concurrency, p.ended_at),
                           ('rate', false, d.rate, p.granted_at + d.period), ('rate', true, d.scope_rate, p.granted_at + d.scope_period))
               l (kind, per_scope, allowed, until),
           LATERAL (VALUES (p.granted_at, 1), (l.until, -1)) e (at, step)
@@ -164,7 +164,7 @@ final class StoreReader {
       SELECT s.*
       FROM (SELECT scope_key, work_id, recorded_at, reference, source = 'operator' AS is_by_operator FROM durable.outcome WHERE kind = 'applied'
             UNION ALL
-            SELECT scope_key, work_id, settled_at, reference, false FROM durable.permit WHERE report = 'applied') s
+            SELECT scope_key, work_id, ended_at, reference, false FROM durable.permit WHERE report = 'applied') s
       JOIN durable.work w USING (scope_key, work_id)
       LEFT JOIN durable.dispatch d USING (scope_key, work_id)
       WHERE coalesce(d.effect, w.effect, 'yes') = 'yes'
@@ -204,7 +204,7 @@ final class StoreReader {
     forEachRow(EVIDENCE, row -> add(row, evidence(row)));
     forEachRow(
         "SELECT * FROM durable.permit WHERE report = 'accepted'",
-        row -> add(row, new Fact.Pending(time(row, "settled_at"))));
+        row -> add(row, new Fact.Pending(time(row, "ended_at"))));
     forEachRow(
         "SELECT * FROM durable.handoff",
         row ->
@@ -330,7 +330,7 @@ final class StoreReader {
         timeOrNull(
             row,
             row.getObject("resolved_at") == null || row.getString("state").equals("unknown")
-                ? "settled_at"
+                ? "ended_at"
                 : "resolved_at"));
   }
 
@@ -362,7 +362,7 @@ final class StoreReader {
 
   private static Fact recovered(ResultSet row) throws SQLException {
     return new Fact.Recovered(
-        time(row, "settled_at"),
+        time(row, "ended_at"),
         row.getInt("lease_generation"),
         time(row, "granted_at"),
         row.getString("recovered_as"));

@@ -103,7 +103,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
   long eventsSinceFinish(String... names) {
     Instant finishedAt =
         Stream.concat(
-                all(Finished.class).map(Finished::at), permits("applied").map(Permit::settledAt))
+                all(Finished.class).map(Finished::at), permits("applied").map(Permit::endedAt))
             .flatMap(Stream::ofNullable)
             .findFirst()
             .orElse(Instant.MAX);
@@ -510,10 +510,10 @@ record WorkHistory(UUID id, List<Fact> facts) {
    * the first permit was settled.
    */
   boolean isPremature(ConsecutiveClaims pair) {
-    return !pair.first().isSettledAfter(pair.next().at())
+    return !pair.first().hasEndedAfter(pair.next().at())
         && contract()
             .map(contract -> pair.next().at().minus(contract.delayAfter(pair.first().attempt())))
-            .anyMatch(pair.first()::isSettledAfter);
+            .anyMatch(pair.first()::hasEndedAfter);
   }
 
   /**
@@ -536,7 +536,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
         events("failover").anyMatch(loss -> loss.at().isBefore(suspendedAt))
             && all(Permit.class)
                 .filter(permit -> permit.at().isBefore(suspendedAt))
-                .allMatch(permit -> permit.is("no_effect") && permit.isSettledBefore(suspendedAt));
+                .allMatch(permit -> permit.is("no_effect") && permit.hasEndedBefore(suspendedAt));
     return all(Fact.Failover.class)
         .filter(failover -> isOnlyLoss && failover.at().isBefore(suspendedAt))
         .map(failover -> failover.at().plus(contract.lease()))
