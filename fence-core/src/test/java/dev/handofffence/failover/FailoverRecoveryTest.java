@@ -90,7 +90,7 @@ class FailoverRecoveryTest {
     merchant.enqueue("due");
     merchant.enqueue("scheduled", Duration.ofDays(1));
     failOver();
-    assertThat(merchant.findings()).contains("No worker has connected");
+    assertThat(merchant.diagnoses()).contains("No worker has connected");
     merchant.cancel("due");
     merchant.cancel("scheduled");
 
@@ -121,7 +121,7 @@ class FailoverRecoveryTest {
     assertThat(operator.failovers().confirmNoDataLoss(1, AUDIT).changed()).isZero();
     merchant.run();
     assertThat(merchant.charges("order")).containsOnly(1);
-    assertThat(merchant.findings()).doesNotContain("Failover");
+    assertThat(merchant.diagnoses()).doesNotContain("Failover");
   }
 
   @Test
@@ -331,7 +331,7 @@ class FailoverRecoveryTest {
     // The keyed job is due after the key of a lost job would have expired.
     assertThat(merchant.states("scheduled"))
         .containsExactly(READY, SUSPENDED, SUSPENDED, SUSPENDED);
-    assertThat(merchant.findings()).contains("Failover 1 (promotion)");
+    assertThat(merchant.diagnoses()).contains("Failover 1 (promotion)");
     operator.failovers().acknowledge(1, AUDIT);
     assertThat(operator.failovers().list().get(0).actor()).contains("olga");
     FailoverView failover = operator.failovers().list().get(0);
@@ -358,7 +358,7 @@ class FailoverRecoveryTest {
         "REVOKE EXECUTE ON FUNCTION pg_current_wal_lsn, pg_control_system FROM PUBLIC");
     database.execute("UPDATE durable.server SET timeline = NULL, system_id = NULL");
     merchant.store.declareSynchronousReplication(true, AuditInfo.reason("test").actor("olga"));
-    assertThat(merchant.findings())
+    assertThat(merchant.diagnoses())
         .contains("does not expose its WAL timeline", "synchronous_standby_names is empty");
     merchant.store.detectSnapshots(true, AuditInfo.reason("test").actor("olga"));
     merchant.enqueue("order");

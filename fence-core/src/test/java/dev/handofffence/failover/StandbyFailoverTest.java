@@ -38,7 +38,7 @@ class StandbyFailoverTest extends ReplicatedStore {
 
   @Test
   void asynchronousFailover_staysWithinTheDocumentedLimits() {
-    assertThat(merchant.findings()).contains("All standbys are asynchronous");
+    assertThat(merchant.diagnoses()).contains("All standbys are asynchronous");
     List.of("ran", "denied", "canceled").forEach(merchant::enqueue);
     merchant.enqueue("scheduled", Duration.ofDays(30));
     cutReplication();
@@ -67,7 +67,7 @@ class StandbyFailoverTest extends ReplicatedStore {
           .containsExactly(SUCCEEDED, SUCCEEDED, SUCCEEDED, SUSPENDED);
       assertThat(merchant.charges("canceled")).containsExactly(1, 1, 1, 0);
       assertThat(merchant.states("scheduled")).containsOnly(READY);
-      assertThat(merchant.findings()).contains("Failover 1 (promotion)");
+      assertThat(merchant.diagnoses()).contains("Failover 1 (promotion)");
       assertThat(merchant.operator.failovers().ambiguousJobs()).isEqualTo(Map.of(1, 6L));
 
       // The former primary restarts and receives new jobs. The worker must not run them.
@@ -85,7 +85,7 @@ class StandbyFailoverTest extends ReplicatedStore {
     merchant.store.detectSnapshots(true, AuditInfo.reason("test").actor("olga"));
     set(primary, "synchronous_standby_names = '*'");
     awaitTrue(primary, "SELECT sync_state = 'sync' FROM pg_stat_replication");
-    assertThat(merchant.findings()).doesNotContain("synchronous_standby_names");
+    assertThat(merchant.diagnoses()).doesNotContain("synchronous_standby_names");
     List.of("ran", "denied", "repeated", "canceled").forEach(merchant::enqueue);
     merchant.cancel("canceled");
 

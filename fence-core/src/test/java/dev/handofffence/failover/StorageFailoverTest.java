@@ -115,7 +115,7 @@ class StorageFailoverTest extends ReplicatedStore {
   void asynchronousStandby_isStillAProblem() {
     awaitTrue(primary, "SELECT count(*) > 0 FROM pg_stat_replication");
 
-    assertThat(merchant.findings()).contains("declared, but all standbys are asynchronous");
+    assertThat(merchant.diagnoses()).contains("declared, but all standbys are asynchronous");
   }
 
   private Link start(String name) {

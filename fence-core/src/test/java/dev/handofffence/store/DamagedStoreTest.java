@@ -64,7 +64,7 @@ class DamagedStoreTest {
   void damageThatHidesJobs_isReportedByCheckAndByTheWorker(String damage, String message) {
     database.executeWithoutTriggers(damage);
 
-    assertThat(store.check()).extracting(WorkStore.Finding::message).contains(message);
+    assertThat(store.check()).extracting(WorkStore.Diagnosis::message).contains(message);
     Worker.Builder builder =
         Worker.builder(queue)
             .dispatcher(database.dispatcher())
@@ -93,7 +93,7 @@ class DamagedStoreTest {
     database.executeWithoutTriggers(damage);
 
     assertThat(store.check())
-        .extracting(WorkStore.Finding::message)
+        .extracting(WorkStore.Diagnosis::message)
         .filteredOn(each -> !each.startsWith("Job "))
         .containsExactly(message);
     assertThat(store.diagnose(Duration.ofHours(1))).containsAll(store.check());
@@ -114,9 +114,9 @@ class DamagedStoreTest {
 
       assertThat(store.diagnose(Duration.ofHours(1)))
           .anySatisfy(
-              finding -> {
-                assertThat(finding.message()).contains(role.name(), lock);
-                assertThat(finding.fix()).contains("pg_terminate_backend", "REVOKE CONNECT");
+              diagnosis -> {
+                assertThat(diagnosis.message()).contains(role.name(), lock);
+                assertThat(diagnosis.fix()).contains("pg_terminate_backend", "REVOKE CONNECT");
               });
     }
   }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.TestRole;
-import dev.handofffence.store.WorkStore.Finding;
+import dev.handofffence.store.WorkStore.Diagnosis;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -55,7 +55,7 @@ class DiagnoseTest {
       WorkStore restricted = WorkStore.of(role.connections());
 
       assertThat(store.diagnose(Duration.ZERO))
-          .filteredOn(finding -> finding.fix().contains("pg_read_all_stats"))
+          .filteredOn(diagnosis -> diagnosis.fix().contains("pg_read_all_stats"))
           .singleElement()
           .matches(note -> !note.isProblem() && note.message().contains(DurableDatabase.OPERATOR));
 
@@ -71,7 +71,7 @@ class DiagnoseTest {
     assertThat(messages("Some checks")).isEmpty();
     try (TestRole role = newRuntimeRole()) {
       assertThat(WorkStore.of(role.connections()).diagnose(Duration.ofHours(1)))
-          .filteredOn(finding -> finding.message().startsWith("Some checks were skipped"))
+          .filteredOn(diagnosis -> diagnosis.message().startsWith("Some checks were skipped"))
           .singleElement()
           .matches(note -> !note.isProblem());
     }
@@ -165,7 +165,7 @@ class DiagnoseTest {
 
   private List<String> messages(String prefix) {
     return store.diagnose(Duration.ofHours(1)).stream()
-        .map(Finding::message)
+        .map(Diagnosis::message)
         .filter(message -> message.startsWith(prefix))
         .toList();
   }

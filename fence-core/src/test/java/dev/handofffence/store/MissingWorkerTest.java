@@ -11,7 +11,7 @@ import dev.handofffence.fixture.WorkerFixture;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.ScheduleView;
-import dev.handofffence.store.WorkStore.Finding;
+import dev.handofffence.store.WorkStore.Diagnosis;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.List;
@@ -37,10 +37,10 @@ class MissingWorkerTest {
     store.change("dispatch", writeOverdueJob("b"), "attempt = 1");
 
     try (Worker renamed = start(WorkerFixture.keyed())) {
-      assertThat(findings())
+      assertThat(diagnoses())
           .singleElement()
-          .satisfies(finding -> assertThat(finding.message()).contains(contract.name()))
-          .satisfies(finding -> assertThat(finding.fix()).contains("runOnce"));
+          .satisfies(diagnosis -> assertThat(diagnosis.message()).contains(contract.name()))
+          .satisfies(diagnosis -> assertThat(diagnosis.fix()).contains("runOnce"));
       WorkerFixture.untilHealthy(renamed);
     }
   }
@@ -59,7 +59,7 @@ class MissingWorkerTest {
   void job_countsOnlyIfItHasWaitedForAWorker(String change, int expected) {
     store.change("dispatch", writeOverdueJob("a"), change);
 
-    assertThat(findings()).hasSize(expected);
+    assertThat(diagnoses()).hasSize(expected);
   }
 
   @ParameterizedTest
@@ -72,11 +72,11 @@ class MissingWorkerTest {
   void workerWithAnyVersion_countsWhileItIsLiveAndNotDrained(String end) {
     writeLiveWorker();
     writeOverdueJob("a");
-    assertThat(findings()).isEmpty();
+    assertThat(diagnoses()).isEmpty();
 
     store.database.execute("UPDATE durable.worker SET " + end);
 
-    assertThat(findings()).hasSize(1);
+    assertThat(diagnoses()).hasSize(1);
   }
 
   @Test
@@ -86,15 +86,15 @@ class MissingWorkerTest {
     for (FlowTarget target :
         List.of(FlowTarget.ofContract(contract.name()), FlowTarget.ofProvider("bank"))) {
       store.operator().flow().pause(target, AUDIT);
-      assertThat(findings()).as("%s", target).isEmpty();
+      assertThat(diagnoses()).as("%s", target).isEmpty();
       store.operator().flow().resume(target, AUDIT);
     }
     store.operator().flow().pause(FlowTarget.ofScope("a"), AUDIT);
-    assertThat(findings()).isEmpty();
+    assertThat(diagnoses()).isEmpty();
 
     writeOverdueJob("b");
 
-    assertThat(findings()).hasSize(1);
+    assertThat(diagnoses()).hasSize(1);
   }
 
   @ParameterizedTest
@@ -110,23 +110,23 @@ class MissingWorkerTest {
   void schedules_areReportedOncePerContract_ifOverdue(String change, int expected) {
     writeSchedules(change);
 
-    assertThat(findings("Schedules of " + contract.name())).hasSize(expected);
+    assertThat(diagnoses("Schedules of " + contract.name())).hasSize(expected);
   }
 
   @Test
   void overdueSchedules_areAlsoReportedBesideAWorker_withAnotherFix() {
     writeLiveWorker();
     writeSchedules("next_at = now() - interval '6 minutes'");
-    assertThat(findings()).isEmpty();
-    assertThat(findings("Schedules of " + contract.name()))
+    assertThat(diagnoses()).isEmpty();
+    assertThat(diagnoses("Schedules of " + contract.name()))
         .singleElement()
-        .satisfies(finding -> assertThat(finding.fix()).contains("fence schedule list"));
+        .satisfies(diagnosis -> assertThat(diagnosis.fix()).contains("fence schedule list"));
 
     store.database.execute("UPDATE durable.worker SET drain_requested_at = now()");
 
-    assertThat(findings())
+    assertThat(diagnoses())
         .singleElement()
-        .satisfies(finding -> assertThat(finding.fix()).contains("fence workers resume"));
+        .satisfies(diagnosis -> assertThat(diagnosis.fix()).contains("fence workers resume"));
   }
 
   @Test
@@ -137,7 +137,7 @@ class MissingWorkerTest {
         .extracting(ScheduleView::status)
         .containsExactly(ScheduleView.Status.FAILING, ScheduleView.Status.FAILING);
 
-    assertThat(findings("Schedules of " + contract.name())).hasSize(1);
+    assertThat(diagnoses("Schedules of " + contract.name())).hasSize(1);
   }
 
   private void writeSchedules(String change) {
@@ -167,13 +167,13 @@ class MissingWorkerTest {
     return worker;
   }
 
-  private List<Finding> findings() {
-    return findings("no live worker");
+  private List<Diagnosis> diagnoses() {
+    return diagnoses("no live worker");
   }
 
-  private List<Finding> findings(String text) {
+  private List<Diagnosis> diagnoses(String text) {
     return store.workStore().diagnose(Duration.ofHours(1)).stream()
-        .filter(finding -> finding.message().contains(text))
+        .filter(diagnosis -> diagnosis.message().contains(text))
         .toList();
   }
 }

@@ -95,8 +95,8 @@ class SchemaOnlyCopyTest {
           .hasMessageNotContaining("deploy()");
     }
     assertThat(store.check())
-        .allMatch(finding -> finding.fix().contains(ADVICE))
-        .anyMatch(finding -> finding.message().equals("store: the row is missing"));
+        .allMatch(diagnosis -> diagnosis.fix().contains(ADVICE))
+        .anyMatch(diagnosis -> diagnosis.message().equals("store: the row is missing"));
     assertThat(store.diagnose(Duration.ofHours(1)).get(0).fix()).contains(ADVICE);
   }
 

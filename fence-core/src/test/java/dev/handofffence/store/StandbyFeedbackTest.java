@@ -54,7 +54,7 @@ class StandbyFeedbackTest {
 
   private static List<String> aboutVacuum(WorkStore store) {
     return store.diagnose(TIMEOUT).stream()
-        .map(WorkStore.Finding::message)
+        .map(WorkStore.Diagnosis::message)
         .filter(message -> message.contains("keeps vacuum"))
         .toList();
   }

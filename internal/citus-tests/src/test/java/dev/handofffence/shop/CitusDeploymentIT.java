@@ -175,8 +175,8 @@ class CitusDeploymentIT {
       }
       assertThat(List.of(store.check().toString(), store.diagnose(Duration.ofHours(1)).toString()))
           .allSatisfy(
-              findings ->
-                  assertThat(findings)
+              diagnoses ->
+                  assertThat(diagnoses)
                       .contains("Citus data node", "Connect to the coordinator")
                       .doesNotContain("deploy()"));
     }

@@ -43,8 +43,8 @@ class DoctorCommandTest {
   }
 
   @Test
-  void freshStore_hasNoFindings() throws IOException {
-    assertThat(findings()).isEmpty();
+  void freshStore_hasNoDiagnoses() throws IOException {
+    assertThat(diagnoses()).isEmpty();
   }
 
   /**
@@ -74,17 +74,17 @@ class DoctorCommandTest {
       String misconfiguration, String expectedMessage, String fix) throws IOException {
     SHELL.sql(misconfiguration);
 
-    List<JsonNode> findings = findings();
+    List<JsonNode> diagnoses = diagnoses();
 
-    assertThat(findings).hasSize(1);
-    assertThat(findings.get(0).get("message").asText()).contains(expectedMessage);
+    assertThat(diagnoses).hasSize(1);
+    assertThat(diagnoses.get(0).get("message").asText()).contains(expectedMessage);
     if (fix.equals("sql")) {
-      SHELL.sql(findings.get(0).get("fix").asText().replaceFirst(";.*", ""));
+      SHELL.sql(diagnoses.get(0).get("fix").asText().replaceFirst(";.*", ""));
     } else {
-      assertThat(findings.get(0).get("fix").asText()).contains("fence migrate");
+      assertThat(diagnoses.get(0).get("fix").asText()).contains("fence migrate");
       assertThat(SHELL.fence("migrate").exit()).isEqualTo(ExitCode.OK);
     }
-    assertThat(findings()).isEmpty();
+    assertThat(diagnoses()).isEmpty();
   }
 
   @ParameterizedTest
@@ -94,9 +94,9 @@ class DoctorCommandTest {
       throws IOException {
     setTimeouts(lock, statement);
     try {
-      SHELL.sql(findings().get(0).get("fix").asText().replaceFirst(";.*", ""));
+      SHELL.sql(diagnoses().get(0).get("fix").asText().replaceFirst(";.*", ""));
 
-      assertThat(findings()).isEmpty();
+      assertThat(diagnoses()).isEmpty();
     } finally {
       setTimeouts("2s", "10s");
     }
@@ -113,11 +113,11 @@ class DoctorCommandTest {
       connection.setAutoCommit(false);
       connection.createStatement().execute("SELECT 1");
 
-      assertThat(findings("--max-transaction-age", "0s"))
+      assertThat(diagnoses("--max-transaction-age", "0s"))
           .singleElement()
           .satisfies(
-              finding ->
-                  assertThat(finding.get("message").asText())
+              diagnosis ->
+                  assertThat(diagnosis.get("message").asText())
                       .contains("The transaction of session"));
       connection.rollback();
     }
@@ -130,18 +130,18 @@ class DoctorCommandTest {
         new FakePooler(SHELL.environment(), FakePooler.Options.FORWARDED, sql -> sql)) {
       Map<String, String> environment = pooler.environment();
 
-      assertThat(findings(Shell.run(environment, "doctor", "--json")))
+      assertThat(diagnoses(Shell.run(environment, "doctor", "--json")))
           .singleElement()
           .satisfies(
-              finding -> {
-                assertThat(finding.get("message").asText())
+              diagnosis -> {
+                assertThat(diagnosis.get("message").asText())
                     .startsWith("The connection goes through a pooler");
-                assertThat(finding.get("fix").asText()).startsWith("Set prepareThreshold=0");
+                assertThat(diagnosis.get("fix").asText()).startsWith("Set prepareThreshold=0");
               });
       String url =
           "jdbc:postgresql://localhost:%d/%s?sslmode=disable&prepareThreshold=0&user=%s"
               .formatted(pooler.port(), SHELL.database, environment.get("PGUSER"));
-      assertThat(findings(Shell.run(environment, "doctor", "--json", "--url", url))).isEmpty();
+      assertThat(diagnoses(Shell.run(environment, "doctor", "--json", "--url", url))).isEmpty();
     }
   }
 
@@ -149,10 +149,10 @@ class DoctorCommandTest {
   void disabledRowLevelSecurity_isReported() throws IOException {
     SHELL.sql("ALTER TABLE durable.work DISABLE ROW LEVEL SECURITY");
 
-    assertThat(findings())
+    assertThat(diagnoses())
         .anySatisfy(
-            finding ->
-                assertThat(finding.get("message").asText())
+            diagnosis ->
+                assertThat(diagnosis.get("message").asText())
                     .contains("row-level security is disabled"));
 
     SHELL.sql("ALTER TABLE durable.work ENABLE ROW LEVEL SECURITY");
@@ -169,10 +169,10 @@ class DoctorCommandTest {
     assertThat(SHELL.fence("epoch", "rotate", "--reason", "restored").exit())
         .isEqualTo(ExitCode.OK);
 
-    assertThat(findings())
+    assertThat(diagnoses())
         .singleElement()
         .satisfies(
-            finding -> assertThat(finding.get("fix").asText()).contains("fence failover show"));
+            diagnosis -> assertThat(diagnosis.get("fix").asText()).contains("fence failover show"));
 
     assertThat(
             SHELL
@@ -184,7 +184,7 @@ class DoctorCommandTest {
         .contains("mail", "Not confirmed");
     assertThat(SHELL.fence("failover", "no-data-loss", "1", "--reason", "restored", "--yes").out())
         .containsPattern("changed\\W+1");
-    assertThat(findings()).isEmpty();
+    assertThat(diagnoses()).isEmpty();
   }
 
   @Test
@@ -230,26 +230,26 @@ class DoctorCommandTest {
     }
   }
 
-  /** Runs {@code fence doctor} and returns its findings. */
-  private static List<JsonNode> findings(String... extraArguments) throws IOException {
+  /** Runs {@code fence doctor} and returns its diagnoses. */
+  private static List<JsonNode> diagnoses(String... extraArguments) throws IOException {
     List<String> arguments = new ArrayList<>(List.of("doctor", "--json"));
     arguments.addAll(List.of(extraArguments));
-    return findings(SHELL.fence(arguments.toArray(String[]::new)));
+    return diagnoses(SHELL.fence(arguments.toArray(String[]::new)));
   }
 
   /**
-   * Parses the doctor's output. Omits the findings about {@code fsync} and {@code
+   * Parses the doctor's output. Omits the diagnoses about {@code fsync} and {@code
    * full_page_writes}, because test servers turn these settings off on purpose.
    */
-  private static List<JsonNode> findings(Shell.Result result) throws IOException {
-    List<JsonNode> findings = new ArrayList<>();
+  private static List<JsonNode> diagnoses(Shell.Result result) throws IOException {
+    List<JsonNode> diagnoses = new ArrayList<>();
     JSON.readTree(result.out())
         .forEach(
-            finding -> {
-              if (!finding.get("message").asText().matches("(fsync|full_page_writes) is off.*")) {
-                findings.add(finding);
+            diagnosis -> {
+              if (!diagnosis.get("message").asText().matches("(fsync|full_page_writes) is off.*")) {
+                diagnoses.add(diagnosis);
               }
             });
-    return findings;
+    return diagnoses;
   }
 }

@@ -1,6 +1,6 @@
 package dev.handofffence.console;
 
-import dev.handofffence.store.WorkStore.Finding;
+import dev.handofffence.store.WorkStore.Diagnosis;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -78,21 +78,21 @@ final class StorePage {
   }
 
   private Html diagnostics() {
-    List<Finding> findings = context.store().diagnose(MAX_TRANSACTION_AGE);
+    List<Diagnosis> diagnoses = context.store().diagnose(MAX_TRANSACTION_AGE);
     return Html.of(
-        "{}<ul class=\"findings\">{}</ul>",
-        findings.stream().anyMatch(Finding::isProblem)
+        "{}<ul class=\"diagnoses\">{}</ul>",
+        diagnoses.stream().anyMatch(Diagnosis::isProblem)
             ? Html.EMPTY
             : Html.of(
                 "<p>No problems found by the checks that the console's database role can run.</p>"),
-        findings.stream().map(StorePage::finding).toList());
+        diagnoses.stream().map(StorePage::diagnosis).toList());
   }
 
-  private static Html finding(Finding finding) {
+  private static Html diagnosis(Diagnosis diagnosis) {
     return Html.of(
         "<li>{}{}<br><code>{}</code></li>\n",
-        finding.isProblem() ? "" : "Note: ",
-        finding.message(),
-        finding.fix());
+        diagnosis.isProblem() ? "" : "Note: ",
+        diagnosis.message(),
+        diagnosis.fix());
   }
 }

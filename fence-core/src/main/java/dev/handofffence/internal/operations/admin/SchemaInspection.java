@@ -11,7 +11,7 @@ import dev.handofffence.internal.operations.view.Views;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.store.StoreCheck;
 import dev.handofffence.internal.store.StoreSql;
-import dev.handofffence.store.WorkStore.Finding;
+import dev.handofffence.store.WorkStore.Diagnosis;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -99,17 +99,17 @@ record SchemaInspection(
     return store.orElseThrow();
   }
 
-  List<Finding> findings() {
+  List<Diagnosis> diagnoses() {
     if (details.contains(ROW_MISSING)) {
       return List.of(
-          new Views.Finding(Problem.SCHEMA_INCONSISTENT.message(), StoreCheck.MISSING_ROW_FIX),
-          new Views.Finding(ROW_MISSING, StoreCheck.MISSING_ROW_FIX));
+          new Views.Diagnosis(Problem.SCHEMA_INCONSISTENT.message(), StoreCheck.MISSING_ROW_FIX),
+          new Views.Diagnosis(ROW_MISSING, StoreCheck.MISSING_ROW_FIX));
     }
     return Stream.concat(
-            problem.stream().<Finding>map(found -> new Views.Finding(found.message(), found.fix())),
+            problem.stream().<Diagnosis>map(found -> new Views.Diagnosis(found.message(), found.fix())),
             details.stream()
-                .<Finding>map(
-                    detail -> new Views.Finding(detail, Problem.SCHEMA_INCONSISTENT.fix())))
+                .<Diagnosis>map(
+                    detail -> new Views.Diagnosis(detail, Problem.SCHEMA_INCONSISTENT.fix())))
         .toList();
   }
 

@@ -20,16 +20,16 @@ final class SessionInspection {
 
   private final String role;
   private final String database;
-  private final Findings findings;
+  private final Diagnoses diagnoses;
   private final Map<String, String> values = new HashMap<>();
 
-  SessionInspection(Connection connection, Role role, Findings findings) throws SQLException {
+  SessionInspection(Connection connection, Role role, Diagnoses diagnoses) throws SQLException {
     Rows settings =
         RoundTrip.query(connection, DoctorSql.SETTINGS, new Binds().set(RoleSql.ROLE, role.name()));
     settings.forEach(row -> values.put(row.get(DoctorSql.NAME), row.get(DoctorSql.SETTING)));
     this.role = role.identifier();
     this.database = settings.get(0).get(DoctorSql.DATABASE);
-    this.findings = findings;
+    this.diagnoses = diagnoses;
   }
 
   void check() {
@@ -68,7 +68,7 @@ final class SessionInspection {
   }
 
   private void report(String setting, String recommended, String consequence) {
-    findings.add(
+    diagnoses.add(
         "Sessions of %s in %s %s: %s.".formatted(role, database, consequence, setting),
         "ALTER ROLE %s IN DATABASE %s SET %s = '%s'; run this as that role or an administrator, then restart its processes."
             .formatted(role, database, setting, recommended));

@@ -2,6 +2,6 @@ package dev.handofffence.internal.operations.admin;
 
 /** Receives the problems that an inspection of the store finds. */
 @FunctionalInterface
-interface Findings {
+interface Diagnoses {
   void add(String message, String fix);
 }
