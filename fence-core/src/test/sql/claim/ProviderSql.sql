@@ -1,6 +1,6 @@
 -- ProviderSql.DECLARE
-select durable.declare_providers(declarations := cast(
-  :declarations
+select durable.declare_providers(manifest := cast(
+  :manifest
   as text[]
 )) as pending
 where (

@@ -91,7 +91,7 @@ select
   durable.schedule.starts_at,
   durable.schedule.catch_up,
   durable.schedule.overlap,
-  durable.schedule.declaration,
+  durable.schedule.manifest_entry,
   durable.schedule.changed_at,
   durable.schedule.redefined_at,
   durable.schedule.next_at,
@@ -118,7 +118,7 @@ select
     )
   ) as scope_id,
   (pg_catalog.clock_timestamp() + durable.schedule.clock_offset) as now,
-  durable.is_held(declaration := durable.schedule.declaration) as is_held
+  durable.is_in_use(manifest_entry := durable.schedule.manifest_entry) as is_in_use
 from durable.schedule
 where (
   durable.schedule.scope_key = :scope_key
@@ -154,7 +154,7 @@ select
   durable.schedule.starts_at,
   durable.schedule.catch_up,
   durable.schedule.overlap,
-  durable.schedule.declaration,
+  durable.schedule.manifest_entry,
   durable.schedule.changed_at,
   durable.schedule.redefined_at,
   durable.schedule.next_at,
@@ -201,10 +201,10 @@ where (
   )
   and (
     case
-      when durable.schedule.declaration is not null then array[durable.schedule.name, durable.schedule.new_name]
+      when durable.schedule.manifest_entry is not null then array[durable.schedule.name, durable.schedule.new_name]
     end is null
     or (case
-      when durable.schedule.declaration is not null then array[durable.schedule.name, durable.schedule.new_name]
+      when durable.schedule.manifest_entry is not null then array[durable.schedule.name, durable.schedule.new_name]
     end && cast(
       :declared
       as text[]
@@ -339,6 +339,6 @@ select
   durable.worker.started_at,
   coalesce(durable.worker.stopped_at, durable.worker.heartbeat_at) as last_seen_at,
   durable.worker.contracts,
-  durable.worker.declarations
+  durable.worker.manifest
 from durable.worker
 where coalesce(durable.worker.stopped_at, durable.worker.heartbeat_at) > cast(:since as timestamp with time zone);

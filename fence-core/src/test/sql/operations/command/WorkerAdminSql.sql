@@ -18,7 +18,7 @@ select
   durable.worker.schema_version,
   durable.worker.contracts,
   durable.worker.reconcilers,
-  durable.worker.declarations,
+  durable.worker.manifest,
   durable.worker.idle_until,
   durable.worker.drain_requested_at,
   durable.worker.pooled,

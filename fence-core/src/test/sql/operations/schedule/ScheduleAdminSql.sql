@@ -73,8 +73,8 @@ where (
 order by durable.all_schedules.next_at, durable.all_schedules.scope_id, durable.all_schedules.name
 fetch next :limit rows only;
 
--- ScheduleAdminSql.LIVE_DECLARATIONS
-select distinct durable.live_worker.declarations
+-- ScheduleAdminSql.LIVE_MANIFESTS
+select distinct durable.live_worker.manifest
 from durable.live_worker;
 
 -- ScheduleAdminSql.LOCK
@@ -93,7 +93,7 @@ select
   durable.schedule.starts_at,
   durable.schedule.catch_up,
   durable.schedule.overlap,
-  durable.schedule.declaration,
+  durable.schedule.manifest_entry,
   durable.schedule.changed_at,
   durable.schedule.redefined_at,
   durable.schedule.next_at,

@@ -20,10 +20,10 @@ import org.jooq.impl.SQLDataType;
 /** The statements with which a worker updates the flow control data of a provider. */
 final class ProviderSql {
 
-  static final Param<String[]> DECLARATIONS = param("declarations", SQLDataType.CLOB.array());
+  static final Param<String[]> MANIFEST = param("manifest", SQLDataType.CLOB.array());
 
   /** The declarations that are not in effect. */
-  static final Field<String[]> PENDING = Routines.declareProviders(DECLARATIONS).as("pending");
+  static final Field<String[]> PENDING = Routines.declareProviders(MANIFEST).as("pending");
 
   /** Stores providers and assigns contracts to them. Must follow the preamble. */
   static final Statement DECLARE = Statement.ofRows(select(PENDING).where(StoreSql.isUsable()));

@@ -8,10 +8,10 @@ import java.util.HexFormat;
 /**
  * A schedule in a worker's configuration.
  *
- * @param declaration the entry in {@code worker.declarations}: the word "schedule", the original
+ * @param manifestEntry the entry in {@code worker.manifest}: the word "schedule", the original
  *     name and a digest of the definition
  */
-public record DeclaredSchedule(Schedule schedule, NewWork template, String declaration) {
+public record DeclaredSchedule(Schedule schedule, NewWork template, String manifestEntry) {
   static DeclaredSchedule of(Schedule schedule, NewWork template) {
     byte[] digest =
         new CanonicalDigest("handoff-fence-schedule-1")
@@ -31,10 +31,10 @@ public record DeclaredSchedule(Schedule schedule, NewWork template, String decla
   }
 
   /** Whether a declaration names a stored schedule. */
-  public static boolean isAbout(String declaration, StoredSchedule schedule) {
+  public static boolean isAbout(String manifestEntry, StoredSchedule schedule) {
     String newName = schedule.newName();
-    return declaration.startsWith(prefix(schedule.name()))
-        || (newName != null && declaration.startsWith(prefix(newName)));
+    return manifestEntry.startsWith(prefix(schedule.name()))
+        || (newName != null && manifestEntry.startsWith(prefix(newName)));
   }
 
   String originalName() {

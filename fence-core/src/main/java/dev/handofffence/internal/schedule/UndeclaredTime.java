@@ -53,8 +53,8 @@ record UndeclaredTime(Instant from, Instant until) {
   }
 
   private static boolean declares(Row worker, StoredSchedule schedule) {
-    return Stream.of(worker.get(WORKER.DECLARATIONS))
-        .anyMatch(declaration -> DeclaredSchedule.isAbout(declaration, schedule));
+    return Stream.of(worker.get(WORKER.MANIFEST))
+        .anyMatch(manifestEntry -> DeclaredSchedule.isAbout(manifestEntry, schedule));
   }
 
   private static Instant earliest(Instant first, Instant second) {

@@ -16,7 +16,7 @@ import dev.handofffence.internal.claim.ClaimedWork;
 import dev.handofffence.internal.claim.FlowWaits;
 import dev.handofffence.internal.claim.Partition;
 import dev.handofffence.internal.claim.PartitionCursor;
-import dev.handofffence.internal.dispatch.HandlerDeclarations;
+import dev.handofffence.internal.dispatch.HandlerManifest;
 import dev.handofffence.internal.dispatch.JobDispatcher;
 import dev.handofffence.internal.loop.LoopContext;
 import dev.handofffence.internal.loop.WorkerConfig;
@@ -41,7 +41,7 @@ public final class WorkerParts implements AutoCloseable {
   public final LoopContext loops;
   public final ExecutorSlots slots;
   public final ConnectionSlots connectionSlots;
-  public final HandlerDeclarations handlers;
+  public final HandlerManifest handlers;
   public final FlowWaits waits;
   public final AttemptTracker tracker;
 

@@ -82,8 +82,8 @@ final class ScheduleAdminSql {
               .and(KEY_BELONGS_TO_SCOPE)
               .forUpdate());
 
-  static final Statement LIVE_DECLARATIONS =
-      Statement.ofRows(DSL.selectDistinct(LIVE_WORKER.DECLARATIONS).from(LIVE_WORKER));
+  static final Statement LIVE_MANIFESTS =
+      Statement.ofRows(DSL.selectDistinct(LIVE_WORKER.MANIFEST).from(LIVE_WORKER));
 
   /** False if the current period of a calendar schedule has already run. */
   static final Param<Boolean> MAY_RUN = param("may_run", SQLDataType.BOOLEAN);

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** Stores which of a worker's contracts have a callback or a reconciler. Thread-safe. */
-public final class HandlerDeclarations {
+public final class HandlerManifest {
 
   private static final long INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -17,7 +17,7 @@ public final class HandlerDeclarations {
   private final Leases leases;
   private volatile long nextAt = System.nanoTime();
 
-  public HandlerDeclarations(Registrations registered, Leases leases) {
+  public HandlerManifest(Registrations registered, Leases leases) {
     this.registered = registered;
     this.leases = leases;
   }

@@ -48,7 +48,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Runs two versions of an application that declare different schedules and providers. */
 @Timeout(300)
 @Tag("slow")
-class DeclarationsTest {
+class ManifestTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final Duration DAY = Duration.ofDays(1);
   private static final AuditInfo AUDIT = AuditInfo.reason("incident");
@@ -290,7 +290,7 @@ class DeclarationsTest {
 
   private static void awaitDisagreement(Worker worker, String subject) {
     until(() -> worker.health().detail().orElse("").contains(subject));
-    assertThat(worker.health().problem()).contains(Problem.DECLARATION_NOT_IN_EFFECT);
+    assertThat(worker.health().problem()).contains(Problem.CONFIGURATION_NOT_IN_EFFECT);
     assertThat(worker.health().isHealthy()).isTrue();
   }
 

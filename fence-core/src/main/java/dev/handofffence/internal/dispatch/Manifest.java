@@ -27,27 +27,27 @@ import org.slf4j.LoggerFactory;
  * "Declarations"). A declaration is a kind, a name and a definition, separated by spaces. Only
  * {@link #issue} is thread-safe.
  */
-public final class Declarations {
-  private static final Logger LOG = LoggerFactory.getLogger(Declarations.class);
+public final class Manifest {
+  private static final Logger LOG = LoggerFactory.getLogger(Manifest.class);
   private static final Duration CHECK_INTERVAL = Duration.ofMinutes(1);
   private static final String NO_PROVIDER = " -";
 
   private final Leases leases;
   private final Scheduler scheduler;
-  private final HandlerDeclarations handlers;
+  private final HandlerManifest handlers;
   private final List<String> providers;
   private volatile List<String> pendingProviders = List.of();
   private long nextCheckAt = System.nanoTime();
   private Optional<HealthIssue> logged = Optional.empty();
 
   /** A {@code runOnce} call holds nothing, so it does not remove a contract's provider. */
-  public Declarations(LoopContext context, HandlerDeclarations handlers) {
+  public Manifest(LoopContext context, HandlerManifest handlers) {
     this.leases = context.leases();
     this.scheduler = context.config().scheduler();
     this.handlers = handlers;
     this.providers =
         ofProviders(context.config().registrations()).stream()
-            .filter(declaration -> context.isBackground() || !declaration.endsWith(NO_PROVIDER))
+            .filter(manifestEntry -> context.isBackground() || !manifestEntry.endsWith(NO_PROVIDER))
             .toList();
   }
 
@@ -55,22 +55,22 @@ public final class Declarations {
   public static String[] of(WorkerConfig config) {
     return Stream.concat(
             ofProviders(config.registrations()).stream(),
-            config.scheduler().declarations().stream())
+            config.scheduler().manifest().stream())
         .toArray(String[]::new);
   }
 
   private static Set<String> ofProviders(Registrations registrations) {
-    Set<String> declarations = new HashSet<>();
+    Set<String> manifest = new HashSet<>();
     for (WorkContract<?, ?> contract : registrations.contracts()) {
       Provider provider = registrations.providers().get(contract.name());
       if (provider == null) {
-        declarations.add("contract " + contract.name() + NO_PROVIDER);
+        manifest.add("contract " + contract.name() + NO_PROVIDER);
       } else {
-        declarations.add("contract " + contract.name() + " " + provider.name());
-        declarations.add("provider " + provider.name() + " " + json(provider));
+        manifest.add("contract " + contract.name() + " " + provider.name());
+        manifest.add("provider " + provider.name() + " " + json(provider));
       }
     }
-    return declarations;
+    return manifest;
   }
 
   /** Returns a row of {@code durable.provider}. Other releases compare this text with theirs. */
@@ -98,7 +98,7 @@ public final class Declarations {
       pendingProviders = runtime.execute(c -> leases.declareProviders(c, providers));
       nextCheckAt =
           System.nanoTime()
-              + (pendingProviders.isEmpty() ? CHECK_INTERVAL : Scheduler.DECLARATION_RETRY_DELAY)
+              + (pendingProviders.isEmpty() ? CHECK_INTERVAL : Scheduler.MANIFEST_RETRY_DELAY)
                   .toNanos();
     }
     Optional<HealthIssue> issue = issue();
@@ -110,15 +110,15 @@ public final class Declarations {
   }
 
   Optional<HealthIssue> issue() {
-    List<String> pendingSchedules = scheduler.pendingDeclarations();
+    List<String> pendingSchedules = scheduler.entriesNotInEffect();
     if (pendingProviders.isEmpty() && pendingSchedules.isEmpty()) {
       return Optional.empty();
     }
     String subjects =
         Stream.concat(pendingProviders.stream(), pendingSchedules.stream())
-            .map(declaration -> declaration.substring(0, declaration.lastIndexOf(' ')))
+            .map(manifestEntry -> manifestEntry.substring(0, manifestEntry.lastIndexOf(' ')))
             .collect(Collectors.joining(", "));
     return Optional.of(
-        new HealthIssue(Problem.DECLARATION_NOT_IN_EFFECT, "the store differs in " + subjects));
+        new HealthIssue(Problem.CONFIGURATION_NOT_IN_EFFECT, "the store differs in " + subjects));
   }
 }
