@@ -42,7 +42,7 @@ public sealed interface StripeSettlements permits DefaultStripeSettlements {
   /**
    * Creates the check. Sends no request.
    *
-   * @param operator records the findings; pass its {@link WorkOperator#dryRun} for a preview
+   * @param operator records the discrepancies; pass its {@link WorkOperator#dryRun} for a preview
    * @param account the account whose reports are checked
    * @param definitions the definitions of all Stripe jobs; those that do not use this account are
    *     skipped. The rows of other contracts are ignored, with one warning for each contract.
@@ -81,7 +81,7 @@ public sealed interface StripeSettlements permits DefaultStripeSettlements {
    * @param from the start of the report's interval, inclusive
    * @param to the end of the report's interval, exclusive
    * @param audit the reason and actor
-   * @return the findings
+   * @return the discrepancies
    * @throws IOException if the file cannot be read, or Stripe cannot be asked; nothing has changed
    * @throws FenceException {@link Problem#INVALID_REQUEST} if the file is malformed, lacks a column
    *     or has only rows of another period, if a required scope is missing, or if the account has

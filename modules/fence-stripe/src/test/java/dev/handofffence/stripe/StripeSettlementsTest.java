@@ -127,7 +127,7 @@ class StripeSettlementsTest extends StripeFixture {
   }
 
   @Test
-  void returnedDebit_isReversedWithoutAFinding() throws IOException {
+  void returnedDebit_isReversedWithoutADiscrepancy() throws IOException {
     pay(DEBIT);
     deliver(stripe.update("pi_1", "succeeded"));
     check();
