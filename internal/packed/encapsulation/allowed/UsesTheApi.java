@@ -9,7 +9,7 @@ import dev.handofffence.WorkContext;
  */
 final class UsesTheApi {
 
-  HandoffFence fence(WorkContext<String, String> work) {
-    return work.fence();
+  HandoffFence fence(WorkContext<String, String> job) {
+    return job.fence();
   }
 }

@@ -24,21 +24,21 @@ class Payments {
   @Bean
   WorkDefinition<Charge, String> chargeCard(StripeAccount stripe, Orders orders) {
     return WorkDefinition.of(CHARGE)
-        .authorize((tx, work) -> orders.mayCharge(orderId(work), work.payload().customerId()))
+        .authorize((tx, job) -> orders.mayCharge(orderId(job), job.payload().customerId()))
         .sendWith(stripe.payment(Payments::paymentIntent))
-        .onCompletion((tx, work) -> orders.recordPayment(orderId(work), work));
+        .onCompletion((tx, job) -> orders.recordPayment(orderId(job), job));
   }
 
   @Bean
   WorkDefinition<String, String> refundPayment(StripeAccount stripe, Orders orders) {
     return WorkDefinition.of(REFUND)
-        .authorize((tx, work) -> orders.mayRefund(orderId(work), work.payload()))
+        .authorize((tx, job) -> orders.mayRefund(orderId(job), job.payload()))
         .sendWith(stripe.refund(payment -> RefundCreateParams.builder().setPaymentIntent(payment)))
-        .onCompletion((tx, work) -> orders.recordRefund(orderId(work), work));
+        .onCompletion((tx, job) -> orders.recordRefund(orderId(job), job));
   }
 
-  private static UUID orderId(Work<?, ?> work) {
-    return UUID.fromString(work.key());
+  private static UUID orderId(Work<?, ?> job) {
+    return UUID.fromString(job.key());
   }
 
   private static PaymentIntentCreateParams.Builder paymentIntent(Charge charge) {

@@ -23,9 +23,9 @@ import org.jooq.DSLContext;
  *
  * <pre>{@code
  * public void onCompletionBatch(DSLContext tx, List<Work<Charge, String>> jobs) {
- *   for (Work<Charge, String> work : jobs) {
+ *   for (Work<Charge, String> job : jobs) {
  *     tx.fetchSingle(
- *         "UPDATE orders SET payment = ? WHERE id = ? RETURNING id", work.effect().name(), work.key());
+ *         "UPDATE orders SET payment = ? WHERE id = ? RETURNING id", job.effect().name(), job.key());
  *   }
  * }
  * }</pre>

@@ -21,9 +21,9 @@ import org.jooq.DSLContext;
  * succeeds, with a delay that doubles from 1 second to 15 minutes.
  *
  * <pre>{@code
- * public void onCompletion(DSLContext tx, Work<Charge, String> work) {
+ * public void onCompletion(DSLContext tx, Work<Charge, String> job) {
  *   tx.fetchSingle(
- *       "UPDATE orders SET payment = ? WHERE id = ? RETURNING id", work.effect().name(), work.key());
+ *       "UPDATE orders SET payment = ? WHERE id = ? RETURNING id", job.effect().name(), job.key());
  * }
  * }</pre>
  *
@@ -44,8 +44,8 @@ public interface WorkCompletionHandler<P, R> {
    *
    * @param tx the transaction to write in; do not commit or roll it back. On another thread, or
    *     after this method has returned, its statements throw {@link Problem#TRANSACTION_REQUIRED}.
-   * @param work the finished job
+   * @param job the finished job
    * @throws Exception if the callback fails; its writes are rolled back and it is retried later
    */
-  void onCompletion(DSLContext tx, Work<P, R> work) throws Exception;
+  void onCompletion(DSLContext tx, Work<P, R> job) throws Exception;
 }

@@ -39,17 +39,17 @@ class PayoutJob {
   @Bean
   WorkDefinition<Payment, String> payOut(Bank bank) {
     return WorkDefinition.of(CONTRACT)
-        .authorize((tx, work) -> locks.exists(Payout.class, "id = ?1 and not canceled", work.key()))
-        .send(work -> bank.transfer(work.providerKey(), work.payload()))
-        .reconcile(LOOKUP_DELAY, (work, cancellation) -> bank.find(work.providerKey()))
-        .onCompletion((tx, work) -> recordEffect(work));
+        .authorize((tx, job) -> locks.exists(Payout.class, "id = ?1 and not canceled", job.key()))
+        .send(job -> bank.transfer(job.providerKey(), job.payload()))
+        .reconcile(LOOKUP_DELAY, (job, cancellation) -> bank.find(job.providerKey()))
+        .onCompletion((tx, job) -> recordEffect(job));
   }
 
   /** Runs again if the effect changes, for example because the bank returns the money. */
-  private void recordEffect(Work<Payment, String> work) {
-    Payout payout = locks.forUpdate(Payout.class, work.key());
+  private void recordEffect(Work<Payment, String> job) {
+    Payout payout = locks.forUpdate(Payout.class, job.key());
     payout.status =
-        switch (work.effect()) {
+        switch (job.effect()) {
           case YES -> "paid";
           case NO -> "unpaid";
           case UNKNOWN -> "unknown";

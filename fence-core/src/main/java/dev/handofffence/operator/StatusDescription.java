@@ -16,12 +16,12 @@ public sealed interface StatusDescription permits DefaultStatusDescription {
    * Describes the status of a job. If the job waits for both its due time and flow control, the
    * longer wait is reported.
    *
-   * @param work the job
+   * @param job the job
    * @param flow the result of {@link FlowAdmin#waiting} for the job
    * @return the description
    */
-  static StatusDescription of(WorkView work, Optional<FlowWait> flow) {
-    return DefaultStatusDescription.of(work, flow);
+  static StatusDescription of(WorkView job, Optional<FlowWait> flow) {
+    return DefaultStatusDescription.of(job, flow);
   }
 
   /**

@@ -37,17 +37,17 @@ public class Sales {
   }
 
   @PreAuthorize("hasRole('JOBS')")
-  public boolean mayCharge(Work<Charge, String> work) {
+  public boolean mayCharge(Work<Charge, String> job) {
     String condition = "id = ?1 and customer = ?2 and not blocked";
-    return locks.exists(Sale.class, condition, work.key(), work.payload().customer());
+    return locks.exists(Sale.class, condition, job.key(), job.payload().customer());
   }
 
   @PreAuthorize("hasRole('JOBS')")
-  public void recordPayment(Work<Charge, String> work) {
-    Sale sale = locks.forUpdate(Sale.class, work.key());
-    if (!sale.customer.equals(work.payload().customer())) {
+  public void recordPayment(Work<Charge, String> job) {
+    Sale sale = locks.forUpdate(Sale.class, job.key());
+    if (!sale.customer.equals(job.payload().customer())) {
       throw new IllegalStateException("This is another customer's sale");
     }
-    sale.paid = work.effect().name();
+    sale.paid = job.effect().name();
   }
 }

@@ -14,7 +14,7 @@ public class SalesJobs {
   @Bean
   WorkDefinition<Charge, String> charge(StripeAccount stripe, Sales sales) {
     return WorkDefinition.of(Sales.CHARGE)
-        .authorize((tx, work) -> sales.mayCharge(work))
+        .authorize((tx, job) -> sales.mayCharge(job))
         .sendWith(
             stripe.payment(
                 (Charge charge) ->
@@ -23,6 +23,6 @@ public class SalesJobs {
                         .setPaymentMethod(charge.method())
                         .setAmount(charge.cents())
                         .setCurrency("usd")))
-        .onCompletion((tx, work) -> sales.recordPayment(work));
+        .onCompletion((tx, job) -> sales.recordPayment(job));
   }
 }

@@ -17,7 +17,7 @@ import okhttp3.OkHttpClient;
  * static final WorkContract<Charge, String> CHARGE = StripeAccount.contract("charge", Charge.class);
  *
  * WorkDefinition.of(CHARGE)
- *     .authorize((tx, work) -> orders.mayCharge(work.key()))
+ *     .authorize((tx, job) -> orders.mayCharge(job.key()))
  *     .sendWith(stripe.payment(charge -> PaymentIntentCreateParams.builder()
  *         .setAmount(charge.cents()).setCurrency("usd")
  *         .setCustomer(charge.customer()).setPaymentMethod(charge.method())));
