@@ -4,7 +4,7 @@ import org.jooq.Configuration;
 
 /**
  * The application's part of a handoff, using jOOQ. It checks that the provider call is authorized
- * and records the call in the application's ledger, if there is one.
+ * and records the call in the application's call log, if there is one.
  *
  * <p>The callback must access the database only through the given transaction. It must not call the
  * provider, commit, roll back or open another connection (protocol section 8).
@@ -15,7 +15,7 @@ import org.jooq.Configuration;
 public interface HandoffCallback<X extends Exception> {
 
   /**
-   * Checks that the effect is still authorized and writes the application's ledger row, if any.
+   * Checks that the effect is still authorized and writes to the application's call log, if any.
    *
    * @param transaction the transaction passed to the fence
    * @param cancellation the token passed to the fence

@@ -9,7 +9,7 @@ import java.util.Optional;
  * given up (protocol section 7). No negative answer closes an unanswered request before then.
  * Immutable.
  *
- * <p>The declaration of the reconciler's worker decides, so it also affects jobs that are already
+ * <p>The value in the reconciler's worker decides, so it also affects jobs that are already
  * enqueued. Deploy a longer delay to every worker before you rely on it.
  */
 public sealed interface LookupDelay permits DeclaredLookupDelay {

@@ -74,7 +74,7 @@ class ManifestTest {
     awaitSchedule();
     Worker next = start(contract, daily("new"));
     awaitDisagreement(next, "schedule billing");
-    assertThat(diagnoses()).anyMatch(text -> text.contains("declaration of schedule billing by"));
+    assertThat(diagnoses()).anyMatch(text -> text.contains("configuration of schedule billing by"));
     Worker restarted = start(contract, daily("old"));
     old.close();
     advanceDays(1);
@@ -85,7 +85,7 @@ class ManifestTest {
 
     until(() -> charges.size() == 2 && next.health().problem().isEmpty());
     assertThat(charges).containsExactly("old", "new");
-    assertThat(diagnoses()).noneMatch(text -> text.contains("declaration"));
+    assertThat(diagnoses()).noneMatch(text -> text.contains("configuration of"));
   }
 
   @Test
@@ -204,7 +204,7 @@ class ManifestTest {
   void scheduleThatIsStoredAsData_isNotReplacedByADeclaration() {
     store.queue().schedule(daily("data"));
     awaitDisagreement(start(contract, daily("code")), "schedule billing");
-    assertThat(diagnoses()).anyMatch(text -> text.contains("declaration of schedule billing"));
+    assertThat(diagnoses()).anyMatch(text -> text.contains("configuration of schedule billing"));
 
     operator.schedules().delete("default", "billing", AUDIT);
 
@@ -217,7 +217,7 @@ class ManifestTest {
     Worker old = start(contract.provider(SLOW));
     Worker next = start(contract.provider(FAST));
     awaitDisagreement(next, "provider stripe");
-    assertThat(diagnoses()).anyMatch(text -> text.contains("declaration of provider stripe"));
+    assertThat(diagnoses()).anyMatch(text -> text.contains("configuration of provider stripe"));
     assertThat(limits()).containsExactly(entry("stripe", SLOW.limit()));
 
     old.close();

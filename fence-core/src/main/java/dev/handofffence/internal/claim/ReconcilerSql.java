@@ -15,7 +15,7 @@ import java.util.Map;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
-/** Stores which contracts have a reconciler, so that readers know who settles a suspended job. */
+/** Stores which contracts have a reconciler, so that readers know who resolves a suspended job. */
 final class ReconcilerSql {
   private static final Param<String[]> CONTRACTS = param("registered", SQLDataType.CLOB.array());
   private static final Param<String[]> WITH_RECONCILER =

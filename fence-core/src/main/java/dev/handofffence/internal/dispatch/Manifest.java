@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a worker's providers stored, and reports its declarations that are not in effect (protocol,
- * "Declarations"). A declaration is a kind, a name and a definition, separated by spaces. Only
+ * Keeps a worker's providers stored, and reports the entries of its manifest that are not in effect
+ * (protocol, "Manifests"). An entry is a kind, a name and a definition, separated by spaces. Only
  * {@link #issue} is thread-safe.
  */
 public final class Manifest {
@@ -40,7 +40,7 @@ public final class Manifest {
   private long nextCheckAt = System.nanoTime();
   private Optional<HealthIssue> logged = Optional.empty();
 
-  /** A {@code runOnce} call holds nothing, so it does not remove a contract's provider. */
+  /** A {@code runOnce} call keeps no entry in use, so it does not remove a contract's provider. */
   public Manifest(LoopContext context, HandlerManifest handlers) {
     this.leases = context.leases();
     this.scheduler = context.config().scheduler();
@@ -51,11 +51,10 @@ public final class Manifest {
             .toList();
   }
 
-  /** Returns all declarations of a worker, for its row. */
+  /** Returns all entries of a worker's manifest, for its row. */
   public static String[] of(WorkerConfig config) {
     return Stream.concat(
-            ofProviders(config.registrations()).stream(),
-            config.scheduler().manifest().stream())
+            ofProviders(config.registrations()).stream(), config.scheduler().manifest().stream())
         .toArray(String[]::new);
   }
 
@@ -103,7 +102,8 @@ public final class Manifest {
     }
     Optional<HealthIssue> issue = issue();
     if (!issue.equals(logged)) {
-      issue.ifPresent(found -> LOG.warn("A declaration is not in effect: {}", found.text()));
+      issue.ifPresent(
+          found -> LOG.warn("The worker's configuration is not in effect: {}", found.text()));
       logged = issue;
     }
     handlers.update(runtime);

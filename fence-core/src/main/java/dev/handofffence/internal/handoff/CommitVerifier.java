@@ -100,7 +100,7 @@ public final class CommitVerifier {
 
   /**
    * Looks up the handoff record, and returns empty if it is missing. If the record exists but the
-   * permit is already settled, the claim has ended. The result is then {@code UNKNOWN}, which
+   * permit is no longer admitted, the claim has ended. The result is then {@code UNKNOWN}, which
    * prevents the send.
    */
   private Optional<TransactionOutcome> recordedOutcome(

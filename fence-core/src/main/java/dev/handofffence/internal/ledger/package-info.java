@@ -21,9 +21,9 @@
  * hours, so the job may send again. The second attempt has the same key, and the bank answers that
  * it has <em>accepted</em> payment A. What a provider creates is an <em>operation</em>, and "A" is
  * its <em>reference</em>. Both requests are <em>origins</em> of A, because either can have created
- * it. The answer closes, or <em>settles</em>, both of them, but the operation is open until its
- * <em>outcome</em> arrives. The next day, a webhook reports that A was <em>applied</em>. That is a
- * <em>success</em>, and the effect is yes. Had the bank declined A instead, that would have been a
+ * it. The answer <em>closes</em> both of them, but the operation is open until its <em>outcome</em>
+ * arrives. The next day, a webhook reports that A was <em>applied</em>. That is a <em>success</em>,
+ * and the effect is yes. Had the bank declined A instead, that would have been a
  * <em>rejection</em>. A week later, the supplier's bank returns the money. This <em>reversal</em>
  * <em>voids</em> the success, and the effect is no. A reversal is a kind of rejection, and the
  * rules for rejections include it.

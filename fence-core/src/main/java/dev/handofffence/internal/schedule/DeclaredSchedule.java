@@ -8,8 +8,8 @@ import java.util.HexFormat;
 /**
  * A schedule in a worker's configuration.
  *
- * @param manifestEntry the entry in {@code worker.manifest}: the word "schedule", the original
- *     name and a digest of the definition
+ * @param manifestEntry the entry in {@code worker.manifest}: the word "schedule", the original name
+ *     and a digest of the definition
  */
 public record DeclaredSchedule(Schedule schedule, NewWork template, String manifestEntry) {
   static DeclaredSchedule of(Schedule schedule, NewWork template) {
@@ -30,7 +30,7 @@ public record DeclaredSchedule(Schedule schedule, NewWork template, String manif
         schedule, template, prefix(name) + HexFormat.of().formatHex(digest, 0, 16));
   }
 
-  /** Whether a declaration names a stored schedule. */
+  /** Whether a manifest entry names a stored schedule. */
   public static boolean isAbout(String manifestEntry, StoredSchedule schedule) {
     String newName = schedule.newName();
     return manifestEntry.startsWith(prefix(schedule.name()))

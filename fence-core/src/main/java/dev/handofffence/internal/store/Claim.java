@@ -3,7 +3,7 @@ package dev.handofffence.internal.store;
 import java.util.UUID;
 
 /**
- * Identifies one claim of a job. The worker can renew the lease, perform a handoff or settle the
+ * Identifies one claim of a job. The worker can renew the lease, perform a handoff or end the
  * attempt only while the job still has this lease generation and lease owner.
  *
  * @param scopeKey the 64-bit hash of the scope's name, by which tables refer to the scope

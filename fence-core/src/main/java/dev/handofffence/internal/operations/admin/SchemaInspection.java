@@ -106,7 +106,8 @@ record SchemaInspection(
           new Views.Diagnosis(ROW_MISSING, StoreCheck.MISSING_ROW_FIX));
     }
     return Stream.concat(
-            problem.stream().<Diagnosis>map(found -> new Views.Diagnosis(found.message(), found.fix())),
+            problem.stream()
+                .<Diagnosis>map(found -> new Views.Diagnosis(found.message(), found.fix())),
             details.stream()
                 .<Diagnosis>map(
                     detail -> new Views.Diagnosis(detail, Problem.SCHEMA_INCONSISTENT.fix())))
