@@ -85,7 +85,7 @@ final class RequestTable {
               DEADLINE,
               HEADERS));
 
-  /** The columns that {@link DiagnosisSql} needs to find out why a job was not inserted. */
+  /** The columns that {@link NotInsertedSql} needs to find out why a job was not inserted. */
   static final ArrayTable<NewWork> IDENTITIES =
       new ArrayTable<>(List.of(WORK_ID, CONTRACT_NAME, IDEMPOTENCY_KEY, DELAY, DEADLINE));
 

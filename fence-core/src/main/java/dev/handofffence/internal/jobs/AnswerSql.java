@@ -15,7 +15,7 @@ import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
-import dev.handofffence.internal.store.LookupSql;
+import dev.handofffence.internal.store.FindJobSql;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.StoreSql;
 import dev.handofffence.internal.store.WorkReader;
@@ -35,7 +35,7 @@ import org.jooq.impl.SQLDataType;
  * Gets the {@link Answer} for the jobs that the view {@code work_state} shows as unknown. The view
  * shows a stored answer of the ledger while that is current, and otherwise "unknown".
  *
- * <p>A row must have the scope's name, {@link LookupSql#HAS_PENDING_FAILOVER}, and the view's ID,
+ * <p>A row must have the scope's name, {@link FindJobSql#HAS_PENDING_FAILOVER}, and the view's ID,
  * state, effect, ambiguity, revision and {@code is_current}.
  */
 public final class AnswerSql {
@@ -60,7 +60,7 @@ public final class AnswerSql {
     return !isOnlyRunning
         && row.get(WORK_STATE.STATE) != null
         && (("unknown".equals(row.get(WORK_STATE.EFFECT)) && !row.get(WORK_STATE.IS_CURRENT))
-            || row.get(LookupSql.HAS_PENDING_FAILOVER));
+            || row.get(FindJobSql.HAS_PENDING_FAILOVER));
   }
 
   /**
@@ -75,7 +75,7 @@ public final class AnswerSql {
     Map<UUID, Integer> revisions = new HashMap<>();
     for (Row row : doubted) {
       UUID id = row.get(WORK_STATE.WORK_ID);
-      if (!row.get(LookupSql.HAS_PENDING_FAILOVER)) {
+      if (!row.get(FindJobSql.HAS_PENDING_FAILOVER)) {
         keys.add(JobKey.of(ScopeKey.of(row.get(SCOPE.SCOPE_ID)), id));
         revisions.put(id, row.get(WORK_STATE.REVISION));
       } else if ("no".equals(row.get(WORK_STATE.EFFECT))) {

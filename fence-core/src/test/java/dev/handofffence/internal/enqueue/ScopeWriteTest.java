@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.handofffence.fixture.CallerSession;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.internal.jdbc.SqlFunction;
-import dev.handofffence.internal.store.LookupSql;
+import dev.handofffence.internal.store.FindJobSql;
 import dev.handofffence.internal.store.ScopeKey;
 import java.sql.SQLException;
 import org.junit.jupiter.api.AutoClose;
@@ -37,7 +37,7 @@ class ScopeWriteTest {
       caller.execute("SET LOCAL durable.scopes = '{7}'; SET LOCAL enable_hashjoin = off");
       String before = caller.queryValue(PLANNER_SETTINGS);
 
-      write(caller, tx -> LookupSql.find(tx, SCOPE, "order-17", "payments.charge"));
+      write(caller, tx -> FindJobSql.find(tx, SCOPE, "order-17", "payments.charge"));
 
       assertThat(caller.scopes()).isEqualTo("{7}");
       assertThat(caller.queryValue(PLANNER_SETTINGS)).isEqualTo(before);

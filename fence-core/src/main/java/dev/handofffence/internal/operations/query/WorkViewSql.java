@@ -33,7 +33,7 @@ import dev.handofffence.internal.operations.view.Views;
 import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.SessionSettings;
-import dev.handofffence.internal.store.LookupSql;
+import dev.handofffence.internal.store.FindJobSql;
 import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.WorkReader;
 import dev.handofffence.operator.DisplayStatus;
@@ -148,7 +148,7 @@ public final class WorkViewSql {
           WORK_STATE.DEADLINE_AT,
           WORK_STATE.CANCEL_REQUESTED_AT,
           HAS_FAILING_CALL,
-          LookupSql.HAS_PENDING_FAILOVER);
+          FindJobSql.HAS_PENDING_FAILOVER);
 
   private static final Table<?> JOBS =
       WORK_STATE.join(CONTRACT).on(CONTRACT.CONTRACT_KEY.eq(WORK_STATE.CONTRACT_KEY));

@@ -18,7 +18,7 @@ import dev.handofffence.generated.enums.Effect;
 import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.Statement;
-import dev.handofffence.internal.store.LookupSql;
+import dev.handofffence.internal.store.FindJobSql;
 import java.util.UUID;
 import org.jooq.Condition;
 import org.jooq.Field;
@@ -26,7 +26,7 @@ import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
 /** Finds out why requests were not inserted as jobs. {@link #QUERY} returns one row per request. */
-final class DiagnosisSql {
+final class NotInsertedSql {
 
   /**
    * The job with the request's scope, contract name and key.
@@ -38,7 +38,7 @@ final class DiagnosisSql {
    * not block updates of the job's state.
    */
   private static final Table<?> EXISTING =
-      LookupSql.byKey(
+      FindJobSql.byKey(
               select(WORK.WORK_ID, WORK.FINGERPRINT, WORK.FINAL_STATE, WORK.EFFECT),
               InsertJobsSql.SCOPE_KEY,
               RequestTable.CONTRACT_NAME.field(),
@@ -93,7 +93,7 @@ final class DiagnosisSql {
               .leftJoin(lateral(EXISTING))
               .on(noCondition()));
 
-  private DiagnosisSql() {}
+  private NotInsertedSql() {}
 
   private static Condition isExisting(Table<?> table) {
     return sameColumn(table, WORK.SCOPE_KEY)

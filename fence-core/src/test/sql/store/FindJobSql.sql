@@ -1,4 +1,4 @@
--- LookupSql.BY_KEY[0]
+-- FindJobSql.BY_KEY[0]
 select
   pg_catalog.set_config(
     'durable.callers_scopes',
@@ -20,8 +20,8 @@ select
   ),
   pg_catalog.set_config('enable_seqscan', 'off', true);
 
--- LookupSql.BY_KEY[1]: LookupSql.FIND
--- LookupSql.BY_KEY[2]
+-- FindJobSql.BY_KEY[1]: FindJobSql.FIND
+-- FindJobSql.BY_KEY[2]
 select
   pg_catalog.set_config(
     'durable.scopes',
@@ -40,7 +40,7 @@ select
     true
   ) as seqscan;
 
--- LookupSql.FIND
+-- FindJobSql.FIND
 select
   durable.work_state.work_id,
   durable.scope.scope_id,

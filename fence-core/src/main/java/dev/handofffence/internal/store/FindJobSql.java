@@ -36,7 +36,7 @@ import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
 /** Reads a job with its payload, result and latest code. */
-public final class LookupSql {
+public final class FindJobSql {
 
   private static final Param<Long> SCOPE_KEY = param("scope_key", SQLDataType.BIGINT);
   private static final Param<String> CONTRACT_NAME = param("contract", SQLDataType.VARCHAR);
@@ -84,7 +84,7 @@ public final class LookupSql {
           FIND,
           Statement.of(select(StoreSql.RESTORE_SCOPES, PlannerSql.RESTORE_SEQSCAN)));
 
-  private LookupSql() {}
+  private FindJobSql() {}
 
   /**
    * Selects columns of the {@code work} row with the given scope, contract name and job key. The

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the cost and the side effects of the query that finds a job by its key. */
-class LookupSqlTest {
+class FindJobSqlTest {
 
   private static final String TENANT = "tenant-a";
   private static final WorkContract<String, String> SEND =
@@ -79,7 +79,7 @@ class LookupSqlTest {
   /** Looks up the job and returns the number of table and index pages that were read. */
   private long find(Connection connection, UUID work) throws SQLException {
     long before = pageReads.total(connection);
-    assertThat(LookupSql.find(connection, TENANT, work.toString(), SEND.name())).isPresent();
+    assertThat(FindJobSql.find(connection, TENANT, work.toString(), SEND.name())).isPresent();
     return pageReads.total(connection) - before;
   }
 }

@@ -1,4 +1,4 @@
--- DiagnosisSql.QUERY
+-- NotInsertedSql.QUERY
 select
   request.work_id,
   (
