@@ -15,5 +15,6 @@ public record LoopContext(
     Leases leases,
     Connections connections,
     RunStats stats,
+    InFlightTasks inFlight,
     Executor helperThreads,
     boolean isBackground) {}

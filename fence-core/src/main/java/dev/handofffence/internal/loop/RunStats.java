@@ -2,18 +2,13 @@ package dev.handofffence.internal.loop;
 
 import dev.handofffence.Problem;
 import dev.handofffence.internal.claim.NextState;
-import dev.handofffence.internal.thread.Threads;
 import dev.handofffence.worker.RunResult;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/**
- * Counts what a background worker or a {@code runOnce} call has done, and how many of its
- * operations are in progress. Here, an operation is a claim query, a reconciler call, or an attempt
- * whose outcome is not recorded yet. Shutdown waits for all operations. Thread-safe.
- */
+/** Counts what a background worker or a {@code runOnce} call has done. Thread-safe. */
 public final class RunStats {
 
   public final AtomicInteger claimed = new AtomicInteger();
@@ -22,39 +17,7 @@ public final class RunStats {
   public final AtomicInteger reconciled = new AtomicInteger();
 
   private final Map<NextState, Integer> outcomes = new EnumMap<>(NextState.class);
-  private int operations;
-  private boolean rejectsClaims;
   private Optional<Problem> stoppedBy = Optional.empty();
-
-  /**
-   * Counts a claim query as in progress, and returns true. Once shutdown has called {@link
-   * #rejectClaims}, returns false instead, and the caller must not send the query.
-   */
-  public synchronized boolean tryBeginClaim() {
-    if (!rejectsClaims) {
-      beginOperation();
-    }
-    return !rejectsClaims;
-  }
-
-  public synchronized void rejectClaims() {
-    rejectsClaims = true;
-  }
-
-  public synchronized void beginOperation() {
-    operations++;
-  }
-
-  public synchronized void endOperation() {
-    if (--operations == 0) {
-      notifyAll();
-    }
-  }
-
-  /** Waits uninterruptibly until no operation is in progress. Returns false on timeout. */
-  public synchronized boolean awaitIdle(long timeoutNanos) {
-    return Threads.await(this, () -> operations == 0, timeoutNanos);
-  }
 
   public synchronized void recordOutcome(NextState next) {
     outcomes.merge(next, 1, Integer::sum);

@@ -119,7 +119,7 @@ public final class WorkerParts implements AutoCloseable {
 
   /** Waits until the outcome of every tracked attempt has been recorded or dropped. */
   public void awaitOutcomes() {
-    assertThat(loops.stats().awaitIdle(Duration.ofMinutes(5).toNanos())).isTrue();
+    assertThat(loops.inFlight().awaitIdle(Duration.ofMinutes(5).toNanos())).isTrue();
   }
 
   @Override
