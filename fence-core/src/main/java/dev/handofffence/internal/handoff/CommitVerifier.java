@@ -82,7 +82,7 @@ public final class CommitVerifier {
       return recorded.get();
     }
     Optional<Problem> problem =
-        StoreCheck.problem(StoreSql.store(RoundTrip.query(connection, StoreSql.READ)), store);
+        StoreCheck.check(StoreSql.store(RoundTrip.query(connection, StoreSql.READ)), store);
     if (problem.isPresent()) {
       throw new FenceException(problem.get());
     }

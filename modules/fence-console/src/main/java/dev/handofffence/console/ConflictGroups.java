@@ -26,7 +26,8 @@ record ConflictGroups(PageContext context) implements Submission {
   /**
    * A conflict with or without a job.
    *
-   * @param group describes what similar conflicts have in common
+   * @param group describes what similar conflicts have in common. The form sends this text back to
+   *     identify the group.
    * @param row its cells in the table
    */
   private record Entry(

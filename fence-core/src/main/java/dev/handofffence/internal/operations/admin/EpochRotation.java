@@ -56,7 +56,8 @@ final class EpochRotation {
               }
               return execute(connection, binds);
             });
-    StoreCheck.verify(StoreSql.store(storeRows), new StoreIdentity(store.getStoreId(), next));
+    StoreCheck.requireForCaller(
+        StoreSql.store(storeRows), new StoreIdentity(store.getStoreId(), next));
 
     return next;
   }

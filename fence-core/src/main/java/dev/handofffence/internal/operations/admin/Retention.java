@@ -165,8 +165,9 @@ final class Retention {
     }
 
     /**
-     * A name that the store does not know may be a misspelling of any contract. The general policy
-     * therefore also keeps whatever the policy under such a name would keep.
+     * Guards against a misspelled contract name. If "chrage-card" is to be kept for ten years, the
+     * real "charge-card" must not be purged after the general period. So while the policy names an
+     * unknown contract, the general period is raised to that contract's periods.
      */
     private RetentionPolicy generalPolicy() {
       Duration work = policy.work();

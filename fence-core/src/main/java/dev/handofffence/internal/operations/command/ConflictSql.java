@@ -52,7 +52,7 @@ final class ConflictSql {
   /** One outcome can be part of several conflicts. */
   static final Param<String> CONFLICT_KIND = param("conflict_kind", SQLDataType.CLOB);
 
-  /** With the job ID, the entry and the kind, the position after which a page begins. */
+  /** The time of the previous page's last conflict. Its job ID, entry and kind break ties. */
   static final Param<Instant> BEFORE = param("before", SQLDataType.INSTANT);
 
   private static final List<Field<?>> ORDER =
