@@ -5,13 +5,20 @@ import dev.handofffence.internal.claim.RecordedOutcomes.ClaimedEvent;
 import java.util.List;
 import java.util.function.ToIntFunction;
 
-/** Receives the completion events that outcomes create. The defaults ignore them. */
+/**
+ * The link from recording outcomes to running completion callbacks. An outcome that finishes a job
+ * creates a completion event, which says that the job's callback is due. The default methods ignore
+ * these events.
+ */
 public interface CompletionSink {
 
   /** Leaves all events in the database, where a later claim finds them. */
   CompletionSink NONE = new CompletionSink() {};
 
-  /** Whether the next outcomes should claim their own events and {@link #add} them. */
+  /**
+   * Whether the transaction that records the next outcomes should also claim their events, and pass
+   * them to {@link #add}. That saves a separate claim.
+   */
   default boolean acceptsEvents() {
     return false;
   }
@@ -25,7 +32,10 @@ public interface CompletionSink {
   /** Notes that an outcome has created no event, although the partition has a callback. */
   default void expectNoEvent(Partition partition) {}
 
-  /** Returns for how many jobs of a partition the callbacks have room in the next claim. */
+  /**
+   * Returns how many jobs of a partition the next claim may take. The limit keeps a worker from
+   * finishing jobs faster than it can run their callbacks.
+   */
   default ToIntFunction<Partition> room() {
     return partition -> Integer.MAX_VALUE;
   }

@@ -57,7 +57,10 @@ final class LocalLease {
     return now - claimedAt > durationNanos / START_TIMEOUT_DIVISOR;
   }
 
-  /** Also cuts a long lease short, because a stall counts from its end. */
+  /**
+   * Marks the lease as lost, and moves its end to at most ten seconds from now. An attempt counts
+   * as stuck from the end of its lease, and a long lease would delay that report.
+   */
   void markLost() {
     isLost = true;
     long now = System.nanoTime();

@@ -11,8 +11,8 @@ import java.util.function.ToIntFunction;
  * Limits claims while outcomes wait to be recorded, because a crash would lose them (protocol
  * section 4). Thread-safe.
  *
- * <p>Jobs with long histories are slow to record. They have limits of their own, so that they stop
- * no other contract.
+ * <p>Recording an outcome reads all earlier attempts of its job, so an <em>old</em> job, which has
+ * many, is slow to record. Old jobs have limits of their own, so that they stop no other contract.
  */
 final class UnrecordedOutcomes {
 
@@ -54,7 +54,9 @@ final class UnrecordedOutcomes {
           || ofContract.getOrDefault(backlog.contract(), 0) >= MAX_OLD_PER_CONTRACT) {
         return 0;
       }
-      return waiting == 0 ? Integer.MAX_VALUE : MAX_OLD_PER_BACKLOG; // a claim reads histories too
+      // Claiming an old job reads its history too. So once a backlog is known to have old jobs, its
+      // claims are small.
+      return waiting == 0 ? Integer.MAX_VALUE : MAX_OLD_PER_BACKLOG;
     };
   }
 }

@@ -51,7 +51,10 @@ public final class SendersSql {
         row.get(ID), row.get(IS_CONNECTED), row.get(SENDER.HEARTBEAT_AT), row.get(IS_OVERDUE));
   }
 
-  /** A worker behind a pooler has no session of its own, so its heartbeat counts instead. */
+  /**
+   * Whether a worker's process is still connected, which its advisory lock shows. A worker behind a
+   * pooler cannot hold such a lock, so its heartbeat counts instead.
+   */
   private static Condition isConnected(Field<UUID> worker) {
     Worker pooled = WORKER.as("pooled");
     Field<Boolean> isPooledAndLive =

@@ -50,7 +50,10 @@ final class BackPressure {
     double committedNanos;
     double failedNanos;
 
-    /** Compares times, because one call that hangs takes the place of many that commit. */
+    /**
+     * Whether failed calls take more time than successful ones. Counting the calls would mislead,
+     * because one call that hangs blocks a slot for as long as many that commit.
+     */
     final boolean isFailing() {
       return failedNanos > committedNanos;
     }
@@ -90,9 +93,14 @@ final class BackPressure {
       return nanos > HANG_NANOS && nanos * committedCalls >= 2 * committedNanos;
     }
 
-    /** Forgets the jobs of failing callbacks, which would otherwise stop claims after a repair. */
+    /**
+     * Updates the counts before a claim. The jobs of failing callbacks are no longer counted. They
+     * would pile up, and then stop all claims at the moment when the callbacks are repaired.
+     */
     void refresh(long now) {
-      if (pending > 0 && isHang(now - observedAt)) { // other callbacks may occupy every slot
+      if (pending > 0 && isHang(now - observedAt)) {
+        // No call has ended for a long time. That counts as a hang even if none of this contract's
+        // calls is running, because other callbacks may occupy every slot.
         recordHang(now - observedAt, now);
       }
       for (Load scope : scopes.values()) {
@@ -208,7 +216,10 @@ final class BackPressure {
     return new Room(attempts);
   }
 
-  /** Says how many jobs one claim may take. An answer never changes. Not thread-safe. */
+  /**
+   * Says how many jobs one claim may take. It gives the same answer each time it is asked about a
+   * backlog. Not thread-safe.
+   */
   final class Room {
     private final Map<Backlog, Integer> outstanding = new HashMap<>();
     private final Map<String, Integer> attemptsOfContract = new HashMap<>();
@@ -225,7 +236,10 @@ final class BackPressure {
       }
     }
 
-    /** Returns zero until there is room for a batch that is worth its commit. */
+    /**
+     * Returns how many jobs of the backlog may be claimed. Each claim costs a commit, so this is
+     * zero until there is room for a quarter of the worker's concurrency.
+     */
     int jobsFor(EventBacklog backlog) {
       return answers.computeIfAbsent(backlog, this::compute);
     }

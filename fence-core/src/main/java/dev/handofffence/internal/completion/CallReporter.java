@@ -48,7 +48,11 @@ public final class CallReporter {
     call.runWithMdc(task::run);
   }
 
-  /** Logs every such call before it starts, because it may be the one that kills the process. */
+  /**
+   * Warns that the previous call for this job has neither returned nor thrown. It may have killed
+   * the process, and this call may do so again, so the warning is logged first and is never
+   * suppressed.
+   */
   public void recovers() {
     LOG.warn(
         "Job {} ({}): {} call {} follows one that reported no result, as after a crash",

@@ -6,9 +6,10 @@ import java.sql.Connection;
 import org.jooq.tools.jdbc.DefaultConnection;
 
 /**
- * The connection behind a completion callback's {@code tx}. A rollback would restore the completion
- * event, and the callback's later writes would then commit in every call. Unlike a handoff, a
- * callback has no final checks that could notice that.
+ * The connection behind a completion callback's {@code tx}, which refuses to commit or roll back.
+ * The transaction has deleted the completion event. If the callback rolled back and then wrote
+ * again, those writes would commit while the event stayed, and so be repeated on every retry.
+ * Unlike a handoff, a callback has no final checks that could notice that.
  */
 final class CallbackConnection extends DefaultConnection {
 

@@ -50,8 +50,8 @@ record CompletionEvent(
   /**
    * The maximum number of events to claim from a backlog.
    *
-   * @param includesOld false to look only at the last seconds, which skips the dead index entries
-   *     of earlier events
+   * @param includesOld false to look only at the events of the last ten seconds. That is faster,
+   *     because the index still has entries for older events that were deleted.
    */
   record Quota(EventBacklog backlog, int limit, boolean includesOld) {}
 
@@ -59,7 +59,10 @@ record CompletionEvent(
   interface Snapshot {
     <P, R> Work<P, R> decode(WorkContract<P, R> contract);
 
-    /** Whether the stored effect may be out of date, because the job awaits a review. */
+    /**
+     * Whether the stored effect may be out of date, because a failover has happened since the job
+     * was last updated.
+     */
     default boolean needsReview() {
       return false;
     }

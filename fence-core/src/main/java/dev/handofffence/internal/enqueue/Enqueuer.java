@@ -100,7 +100,11 @@ public final class Enqueuer {
     return enqueued;
   }
 
-  /** This is no error, because a redelivered message must neither revive its job nor fail. */
+  /**
+   * Warns that the request's key belongs to a job that has ended without an effect. The caller may
+   * have meant to start over. This is still no error, because a message that is delivered twice
+   * must neither revive its job nor fail.
+   */
   private void warnOfEndedJob(String contract, Enqueued existing) {
     warnings.log(
         LOG,
@@ -112,8 +116,8 @@ public final class Enqueuer {
   }
 
   /**
-   * Rendering the statements loads hundreds of jOOQ's classes. The first enqueue would otherwise do
-   * that while the application's transaction is open.
+   * Initializes the SQL classes now. They render their statements, which loads hundreds of jOOQ's
+   * classes. The first enqueue would otherwise do that while the application's transaction is open.
    */
   private static void renderStatements() {
     for (Class<?> statements :

@@ -37,8 +37,9 @@ public record NewWork(
   }
 
   /**
-   * Returns the job as it is stored. A provider key that depends on the fingerprint follows the
-   * stored one, so that it cannot be used to guess an encrypted payload.
+   * Returns the job as it is stored, which is encrypted if the store is. The provider key is
+   * normally derived from the payload's fingerprint, so anybody could test a guess of the payload
+   * against it. With encryption, it is therefore derived again from the keyed fingerprint.
    */
   public NewWork sealed(StoreIdentity store) {
     StoreCipher cipher = store.cipher();

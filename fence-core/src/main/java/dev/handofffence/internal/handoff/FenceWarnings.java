@@ -22,7 +22,11 @@ final class FenceWarnings {
   private final AtomicBoolean warnedAboutCallCount = new AtomicBoolean();
   private final Set<String> bypassingContracts = ConcurrentHashMap.newKeySet();
 
-  /** Checks the transaction that {@code in} has begun. Code that uses only it is still correct. */
+  /**
+   * Warns if the transaction that {@code in} has begun bypasses the framework's transaction
+   * manager. This is not an error, because an authorization that uses only that transaction is
+   * still correct.
+   */
   void checkManager(String contract, TransactionRunner runner, Configuration transaction) {
     if (!bypassingContracts.contains(contract)
         && isBypassed(runner, transaction)

@@ -3,7 +3,10 @@ package dev.handofffence.internal.handoff;
 import dev.handofffence.SendCheck;
 import dev.handofffence.SendRefusedException;
 
-/** The send check of a request that no handoff covers (protocol section 8). */
+/**
+ * The send check for an HTTP request that is made outside the send of a handoff (protocol section
+ * 8). Its answer is fixed: an exempt or idempotent request passes, and any other is refused.
+ */
 enum FixedCheck implements SendCheck {
   PASSES,
   REFUSES;

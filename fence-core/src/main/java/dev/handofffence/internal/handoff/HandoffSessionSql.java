@@ -55,7 +55,10 @@ final class HandoffSessionSql {
   /** The parameter that is bound to the result of {@link #plainScopesOf}. */
   static final Param<String> PLAIN_JOB_SCOPES = param("plain_scopes", SQLDataType.VARCHAR);
 
-  /** Whether {@code durable.scopes} still has the spelling of {@link #scopesOf}. */
+  /**
+   * Whether the callback has left {@code durable.scopes} alone. An assignment would have removed
+   * the spaces that {@link #scopesOf} adds.
+   */
   static final Condition SCOPES_ARE_UNTOUCHED = customSetting(StoreSql.SCOPES).eq(JOB_SCOPES);
 
   /** The parameter that is bound to the result of {@link #callbackMarker}. */
@@ -93,8 +96,8 @@ final class HandoffSessionSql {
   }
 
   /**
-   * Returns a condition that changes the settings, in order, and is true. It costs less than a
-   * result column for each.
+   * Returns a condition that is always true, and changes the settings in order when it is
+   * evaluated. That is faster than selecting each change as a column.
    */
   static Condition afterSetting(List<Field<String>> settings) {
     return DSL.and(settings.stream().map(Field::isNotNull).toList());

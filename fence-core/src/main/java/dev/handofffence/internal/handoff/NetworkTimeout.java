@@ -22,7 +22,8 @@ final class NetworkTimeout {
   /** Executes statements within the remaining time. */
   <T> T execute(Connection connection, SqlFunction<T> statements) throws SQLException {
     int originalTimeout = connection.getNetworkTimeout();
-    // A JTA timeout can close the wrapper, and some pools would then keep the short timeout.
+    // Set the timeout on the driver's connection. If a JTA timeout closes the pool's wrapper
+    // meanwhile, we could not restore the value through it, and the next borrower would get ours.
     Connection driver = ConnectionHandle.driverOf(connection);
     driver.setNetworkTimeout(Runnable::run, remainingMillis());
     try {

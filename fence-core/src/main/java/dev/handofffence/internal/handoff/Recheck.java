@@ -7,6 +7,9 @@ import java.util.function.BooleanSupplier;
 /** Asks the store whether a handoff still authorizes a send. */
 @FunctionalInterface
 public interface Recheck {
-  /** Returns empty if it does, and DUR103 if {@code keepsWaiting} turns false before the answer. */
+  /**
+   * Returns why the handoff no longer authorizes a send, or empty if it still does. Returns DUR103
+   * if {@code keepsWaiting} turns false before the store has answered.
+   */
   Optional<Problem> refusal(long handoffId, BooleanSupplier keepsWaiting);
 }

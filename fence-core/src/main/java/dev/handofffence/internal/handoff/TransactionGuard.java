@@ -31,7 +31,10 @@ final class TransactionGuard implements AutoCloseable {
     return transaction;
   }
 
-  /** Returns what to throw for a failed transaction, which may have found the pool exhausted. */
+  /**
+   * Returns what to throw for a failed transaction. If it failed before it had a connection,
+   * because the pool was exhausted, the exception says so.
+   */
   RuntimeException translate(RuntimeException failure) {
     if (connection != null && connection.isConnected()) {
       return failure;

@@ -39,7 +39,8 @@ public final class CallbackTransaction implements AutoCloseable {
   public CallbackTransaction(Configuration application, Connection connection) {
     this.connection = connection;
     this.driver = driverOf(connection);
-    // jOOQ's own transaction providers override the connection provider, also through data().
+    // jOOQ's own transaction providers would replace our connection provider with theirs, which
+    // they also keep in data(). So remove both.
     Configuration copy = application.derive(new Savepoints());
     copy.data().values().removeIf(ConnectionProvider.class::isInstance);
     this.dsl = copy.set(new SameConnection()).dsl();
@@ -94,8 +95,9 @@ public final class CallbackTransaction implements AutoCloseable {
   private record Nested(Savepoint savepoint) implements Transaction {}
 
   /**
-   * Implements {@code tx.transaction(..)}, which the application's provider might commit. It calls
-   * the driver directly, because a pool forbids savepoints in a JTA transaction.
+   * Implements a nested {@code tx.transaction(..)} with savepoints. The application's own
+   * transaction provider might commit instead. This class calls the driver directly, because a pool
+   * forbids savepoints in a JTA transaction.
    */
   private final class Savepoints implements TransactionProvider {
 

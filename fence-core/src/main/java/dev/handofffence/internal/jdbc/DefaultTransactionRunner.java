@@ -77,7 +77,11 @@ public final class DefaultTransactionRunner implements TransactionRunner {
     return database.transactionResult(body);
   }
 
-  /** A transaction listener or provider of the application could still write or veto. */
+  /**
+   * Whether the fence may send COMMIT together with its final checks. It must not if the
+   * application has a transaction listener or provider, which could still write, or prevent the
+   * commit.
+   */
   @Override
   public boolean allowsEarlyCommit(Configuration transaction) {
     return transaction.transactionListenerProviders().length == 0

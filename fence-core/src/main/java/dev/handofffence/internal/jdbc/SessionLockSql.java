@@ -30,11 +30,17 @@ public final class SessionLockSql {
   private static final Field<Long> KEY = Columns.named("key", SQLDataType.BIGINT);
   private static final Param<Integer> DRIVER_PID = param("driver_pid", SQLDataType.INTEGER);
 
-  /** A pooler gives the driver a process ID of its own making. Requires {@link #bind}. */
+  /**
+   * Whether the connection goes through a pooler such as PgBouncer. A pooler tells the driver an
+   * invented process ID, which differs from the session's. Requires {@link #bind}.
+   */
   public static final Field<Boolean> IS_POOLED =
       field(SessionSettings.function("pg_backend_pid", SQLDataType.INTEGER).ne(DRIVER_PID));
 
-  /** Behind a pooler, the lock would stay with a session that other clients use. */
+  /**
+   * Takes the locks, unless the connection goes through a pooler. There, they would stay with a
+   * session that other clients use.
+   */
   private static final Statement LOCK =
       Statement.ofRows(
           select(

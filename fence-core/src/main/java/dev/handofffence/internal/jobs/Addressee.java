@@ -12,7 +12,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Names the job that a fact is about, without its ID (protocol section 5).
+ * Names the job that a fact is about, as a webhook does: by its provider key or by the reference of
+ * its operation, and not by its ID (protocol section 5).
  *
  * @param providerKey null if only the reference names the job
  */

@@ -32,8 +32,10 @@ import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Gets the {@link Answer} for the jobs that the view {@code work_state} shows as unknown. The view
- * shows a stored answer of the ledger while that is current, and otherwise "unknown".
+ * Computes the current effect of jobs for queries. The view {@code work_state} can only show the
+ * effect that was stored at a job's last change. If that may be outdated, as after a failover, the
+ * view shows "unknown". For those jobs, this class reads the facts and asks the ledger for its
+ * {@link Answer}.
  *
  * <p>A row must have the scope's name, {@link FindJobSql#HAS_PENDING_FAILOVER}, and the view's ID,
  * state, effect, ambiguity, revision and {@code is_current}.
@@ -53,7 +55,7 @@ public final class AnswerSql {
 
   private AnswerSql() {}
 
-  /** Whether a row may differ from the answer that a command would get. */
+  /** Whether the effect in the view's row may differ from what the ledger would answer now. */
   public static boolean isInDoubt(Row row) {
     boolean isOnlyRunning =
         "leased".equals(row.get(WORK_STATE.STATE)) && !row.get(WORK_STATE.AMBIGUOUS);
@@ -79,7 +81,8 @@ public final class AnswerSql {
         keys.add(JobKey.of(ScopeKey.of(row.get(SCOPE.SCOPE_ID)), id));
         revisions.put(id, row.get(WORK_STATE.REVISION));
       } else if ("no".equals(row.get(WORK_STATE.EFFECT))) {
-        // A command would first record the failover. Until then, nobody knows what it has lost.
+        // A failover has happened, but is not recorded yet, and a query must not record it. It may
+        // have lost an attempt, so "no" cannot be trusted.
         boolean isFinished = WorkReader.state(row.get(WORK_STATE.STATE)).isTerminal();
         answers.put(id, Answer.unknown(isFinished));
       }

@@ -7,8 +7,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Identifies a job to read.
  *
- * @param references the operations that have just been named for the job. Facts that were reported
- *     about them before then count for the job.
+ * @param references the operations that the caller has just learned to be this job's. A webhook
+ *     about one of them may have arrived earlier and found no job, so those unmatched facts are
+ *     read too.
  */
 public record JobKey(long scopeKey, UUID workId, List<String> references) {
 

@@ -76,7 +76,10 @@ public final class OrderingSql {
     return jobs.isEmpty() ? roundTrip : roundTrip.add(APPEND, binds(jobs));
   }
 
-  /** Unblocks the successors that {@link JobSql} found locked or uncommitted. Never waits. */
+  /**
+   * When a job finishes, {@link JobSql} cannot unblock the next one with its key if that is locked
+   * or not yet committed. This unblocks such jobs later. Never waits.
+   */
   public static RoundTrip unblockPostponed(
       RoundTrip roundTrip, StoreIdentity store, long[] scopes) {
     return roundTrip.add(

@@ -6,7 +6,10 @@ import java.util.Objects;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A binding of the application's {@link dev.handofffence.ScopeBinder}. */
+/**
+ * A job's scope, while the application's {@link dev.handofffence.ScopeBinder} has it bound to the
+ * current thread, as for selecting a tenant. Closing it removes the binding.
+ */
 public record BoundScope(WorkerConfig config, AutoCloseable binding) implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(BoundScope.class);
@@ -18,8 +21,10 @@ public record BoundScope(WorkerConfig config, AutoCloseable binding) implements 
   }
 
   /**
-   * Runs a carried task in its job's scope, or drops it. The binder's exception is only logged: it
-   * may resemble one that the job maps to "nothing was sent", although other tasks may have sent.
+   * Runs a task that an executor has passed to another thread with {@code carryTo}, in its job's
+   * scope. If the binder throws, the task is dropped and the exception is only logged. If it
+   * reached the executor, it could be mapped to "nothing was sent", although another task may have
+   * sent.
    */
   public static void runCarried(WorkerConfig config, Work<?, ?> work, Runnable task) {
     BoundScope scope;
@@ -38,7 +43,10 @@ public record BoundScope(WorkerConfig config, AutoCloseable binding) implements 
     }
   }
 
-  /** Never throws, because the call has had its effect, and must keep its outcome. */
+  /**
+   * Removes the binding. The application's code has already run and may have paid, so a failure
+   * here is only logged, and does not replace that outcome.
+   */
   @Override
   public void close() {
     try {

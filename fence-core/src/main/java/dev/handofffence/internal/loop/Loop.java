@@ -209,7 +209,9 @@ public final class Loop {
    */
   private long handleFailure(Throwable failure) {
     try {
-      // A session can outlive its login. Only a new session shows whether a grant is missing.
+      // The last iteration succeeded, and now a privilege is missing. The session's role may have
+      // been retired, as when credentials rotate. Only a new session shows whether a grant is
+      // really missing, so this failure is reported as a lost connection.
       boolean mayBeRetired = hasSucceeded && FailureKind.of(failure) == FailureKind.NOT_GRANTED;
       hasSucceeded = false;
       HealthIssue newIssue = mayBeRetired ? RETIRED_SESSION : HealthIssue.of(failure);
@@ -223,7 +225,8 @@ public final class Loop {
   }
 
   /**
-   * Returns null for a known failure of the store. Omits messages, which may quote a job's data.
+   * Returns the error whose stack trace should be logged, or null if it is a known failure of the
+   * store and therefore no bug. Omits messages, which may quote a job's data.
    */
   private static @Nullable ApplicationError asBug(Throwable failure) {
     boolean isKnown =

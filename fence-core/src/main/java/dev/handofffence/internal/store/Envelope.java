@@ -11,8 +11,9 @@ import java.util.List;
  * (1 byte), the tag and the ciphertext. Any other value is stored as it is, unless it starts like
  * one of the two prefixes, which UTF-8 never does. It then follows {@link #ESCAPED}.
  *
- * @param tag empty, a keyed digest by which results can be compared without a key, or the mark of a
- *     payload that is older than encryption
+ * @param tag usually empty. For a result, it is a keyed digest, so that two results can be compared
+ *     without decrypting them. For a payload, it can say that the job was enqueued before
+ *     encryption was turned on.
  */
 @SuppressWarnings("ArrayRecordComponent") // The arrays are never modified or compared.
 public record Envelope(int keyId, byte[] tag, byte[] ciphertext) {

@@ -50,7 +50,10 @@ public final class FindJobSql {
       coalesce(resultOfPermit(), when(WORK_STATE.EFFECT.eq(inline("yes")), resultOfOutcome()))
           .as("result");
 
-  /** Whether the job has no confirmed effect, and a failover has not been recorded yet. */
+  /**
+   * Whether the job's effect is not "yes", and the server has had a failover that no transaction
+   * has recorded yet. That failover may have lost an attempt.
+   */
   public static final Field<Boolean> HAS_PENDING_FAILOVER =
       field(
               when(WORK_STATE.EFFECT.ne(inline("yes")), field(select(Routines.pendingFailover())))

@@ -31,7 +31,8 @@ public record Place(Content content, long scopeKey, String contract, String name
   }
 
   /**
-   * Uses the provider key, because a result can arrive before its job is known.
+   * Returns the place of a result. It names the job by its provider key, because a webhook can
+   * deliver a result before the job's ID is known.
    *
    * @param providerKey null if the result has only a reference that no job has yet
    */

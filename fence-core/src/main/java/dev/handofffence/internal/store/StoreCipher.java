@@ -26,7 +26,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StoreCipher {
 
-  /** The length of a fingerprint that is not keyed. A keyed one continues with its key's ID. */
+  /**
+   * The length of a plain fingerprint. In an encrypted store, a fingerprint is a keyed digest of
+   * this length, followed by the ID of its key.
+   */
   public static final int DIGEST_BYTES = 32;
 
   private static final int DIGEST_KEY_ID_BYTES = 8;
@@ -169,7 +172,10 @@ public final class StoreCipher {
     return open(place, stored);
   }
 
-  /** Like {@link #open}, but accepts plaintext. It is for values that nothing acts on. */
+  /**
+   * Like {@link #open}, but always accepts plaintext, which somebody without the keys could have
+   * written. Use it only for values that are merely displayed or encrypted again.
+   */
   public byte[] openAny(Place place, byte[] stored) {
     if (!Envelope.isEncrypted(stored)) {
       return Envelope.unescape(stored);
@@ -180,7 +186,8 @@ public final class StoreCipher {
       if (place.content() != Content.RESULT) {
         throw e;
       }
-      // The result may have been reported before any job had its reference.
+      // A webhook can report a result before any job has its reference. That result was encrypted
+      // without a provider key.
       return decrypt(
           Place.ofResult(place.scopeKey(), place.contract(), null), Envelope.parse(stored));
     }

@@ -46,7 +46,7 @@ public final class WakeSql {
 
   /**
    * Makes this transaction the one that may notify, unless there is another. Never waits. The
-   * hashed text differs from every scope name.
+   * lock's key cannot be that of a scope, because scope names have no spaces.
    */
   private static final Condition TAKES_TURN =
       condition(
@@ -57,7 +57,10 @@ public final class WakeSql {
 
   private static final String IS_WORKER = "durable.is_worker";
 
-  /** Lets a worker's transaction notify without a turn, which an application may hold for long. */
+  /**
+   * Lets a worker's transaction notify without {@link #TAKES_TURN}. A long transaction of the
+   * application could otherwise suppress all of the worker's notifications.
+   */
   public static final Field<?> NEEDS_NO_TURN = SessionSettings.setLocally(IS_WORKER, inline("on"));
 
   /** The payload that wakes every worker. */

@@ -16,7 +16,10 @@ final class SessionRoleSql {
 
   private static final Field<String> ATTRIBUTE = named("attribute", SQLDataType.VARCHAR);
 
-  /** The login role matters because a session can return to it with {@code RESET ROLE}. */
+  /**
+   * Checks the login role as well as the current one, because a session can return to it with
+   * {@code RESET ROLE}.
+   */
   private static final Statement BYPASS_ATTRIBUTES =
       Statement.ofRows(
           resultQuery(
