@@ -6,11 +6,13 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -22,14 +24,16 @@ import java.util.stream.Stream;
  */
 final class Procedure {
 
-  /** Matches a command on its own line, or a complete one within a sentence. */
+  /** Matches a command on its own lines, or a complete one within a sentence. */
   private static final Pattern COMMAND =
-      Pattern.compile("(?m)^(fence|psql|pg_dump|pg_restore) .*|(?<=`)fence [^`]* --reason [^`]*");
+      Pattern.compile(
+          "(?m)^(fence|psql|pg_dump|pg_restore) .*(\\n {4}.*)*|(?<=`)fence [^`]* --reason [^`]*");
 
   private final Drill drill;
   private final String page;
   private final Map<String, Runnable> actions = new LinkedHashMap<>();
   private final Map<String, Consumer<String>> examples = new LinkedHashMap<>();
+  private final List<String> conditions = new ArrayList<>();
 
   Procedure(Drill drill, String page) {
     this.drill = drill;
@@ -51,6 +55,12 @@ final class Procedure {
    */
   Procedure adapt(String beginning, Consumer<String> operator) {
     examples.put(beginning, operator);
+    return this;
+  }
+
+  /** Repeats the query that contains this text until it prints {@code t}. */
+  Procedure repeatUntilTrue(String text) {
+    conditions.add(text);
     return this;
   }
 
@@ -91,7 +101,13 @@ final class Procedure {
           Pattern.compile("\\$(\\w+)")
               .matcher(parts[1])
               .replaceAll(variable -> drill.environment.getOrDefault(variable.group(1), ""));
-      drill.original.run(parts[0], DocumentedCommandsTest.words(arguments));
+      Supplier<String> command =
+          () -> drill.original.run(parts[0], DocumentedCommandsTest.words(arguments));
+      if (conditions.stream().anyMatch(line::contains)) {
+        Drill.await().until(command::get, "t"::equals);
+      } else {
+        command.get();
+      }
     }
   }
 }
