@@ -100,7 +100,9 @@ public sealed interface StripeAdapters permits StripeAccount, DefaultStripeAdapt
   <P> ProviderAdapter<P, String> cancellation(Function<P, String> paymentIntent);
 
   /**
-   * Returns an adapter that creates a refund.
+   * Returns an adapter that creates a refund. If Stripe later needs new bank details from the
+   * customer, the refund goes back to {@code requires_action}. Its effect stays {@code YES} unless
+   * it then fails.
    *
    * @param <P> the payload type
    * @param params returns a new builder with the PaymentIntent or charge, and an amount for a
