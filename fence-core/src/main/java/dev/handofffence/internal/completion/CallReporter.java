@@ -55,7 +55,8 @@ public final class CallReporter {
    */
   public void recovers() {
     LOG.warn(
-        "Job {} ({}): {} call {} follows one that reported no result, as after a crash",
+        "Job {} ({}): {} call {} follows one that reported no result, as after a crash"
+            + " or while the job was locked",
         call.workId(),
         call.contract(),
         label(),
