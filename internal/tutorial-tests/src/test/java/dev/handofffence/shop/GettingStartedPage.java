@@ -96,7 +96,7 @@ final class GettingStartedPage {
     Path job = folder.resolve("src/main/java/shop/Payments.java");
     Files.writeString(job, Files.readString(job).replace("MAY_CHARGE", "HAS_MANDATE"));
     assertThat(shell.run(commands.get(commands.size() - 2)).requireSuccess())
-        .contains("order 1 paid: YES")
+        .containsPattern("order 1\\S+ paid: YES")
         .doesNotContain("cents for order");
   }
 

@@ -7,7 +7,7 @@
  * &#64;Transactional
  * public void placeOrder(Order order) {
  *   orders.save(order);
- *   queue.enqueue(ChargeCard.CONTRACT.request("order-" + order.id(), order.charge()));
+ *   queue.enqueue(ChargeCard.CONTRACT.request("order-" + order.uuid(), order.charge()));
  * }
  * </code></pre>
  */

@@ -70,15 +70,15 @@ class SpringPageTest {
       """
       @Test
       void deletedOrder_isNotCharged() {
-        orders.create("4711", 1999);
+        orders.create(id, 1999);
         db.deleteFrom(ORDERS).execute();
         worker.runDue();
-        assertThat(queue.find(Shop.CHARGE, "4711").orElseThrow().code()).contains("denied");
+        assertThat(queue.find(Shop.CHARGE, id.toString()).orElseThrow().code()).contains("denied");
       }
 
       @Test
       void operator_usesTheSameDatabase(@Autowired dev.handofffence.operator.WorkOperator operator) {
-        orders.create("4711", 1999);
+        orders.create(id, 1999);
         assertThat(operator.list(dev.handofffence.operator.WorkFilter.all(), 10)).hasSize(1);
       }
       """;
@@ -175,7 +175,7 @@ class SpringPageTest {
       System.setOut(new PrintStream(printed, true, StandardCharsets.UTF_8));
       try (ConfigurableApplicationContext application = start(folder, loader)) {
         String port = application.getEnvironment().getProperty("local.server.port");
-        String order = "http://localhost:" + port + "/orders?id=4711&cents=1999";
+        String order = "http://localhost:" + port + "/orders?id=" + new UUID(0, 1) + "&cents=1999";
         assertThat(post(order)).isEqualTo("accepted");
         Eventually.that(
             () ->
