@@ -22,7 +22,7 @@ public final class HandlerManifest {
     this.leases = leases;
   }
 
-  /** Stores the manifest, unless that was done in the last minute. */
+  /** Stores the handlers, unless that was done in the last minute. */
   public void update(StoreConnection runtime) throws SQLException {
     if (nextAt - System.nanoTime() <= 0) {
       List<String> all = registered.contracts().stream().map(WorkContract::name).toList();

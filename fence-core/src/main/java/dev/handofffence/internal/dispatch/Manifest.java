@@ -23,9 +23,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a worker's providers stored, and reports the entries of its manifest that are not in effect
- * (protocol, "Manifests"). An entry is a kind, a name and a definition, separated by spaces. Only
- * {@link #issue} is thread-safe.
+ * A worker's manifest: the providers and schedules that its code declares (protocol, "Manifests").
+ * Each entry is a kind, a name and a definition, separated by spaces, such as {@code contract
+ * charge stripe}.
+ *
+ * <p>This class stores the entries about providers. While a live worker lists another definition,
+ * as in a rolling deployment, the store keeps that one. This class then tries again later, and
+ * reports the entries that are not in effect. Only {@link #issue} is thread-safe.
  */
 public final class Manifest {
   private static final Logger LOG = LoggerFactory.getLogger(Manifest.class);
@@ -33,25 +37,26 @@ public final class Manifest {
   private static final String NO_PROVIDER = " -";
 
   private final Leases leases;
-  private final Scheduler scheduler;
+  private final Scheduler recurringJobs;
   private final HandlerManifest handlers;
-  private final List<String> providers;
+  private final List<String> providerEntries;
   private volatile List<String> pendingProviders = List.of();
   private long nextCheckAt = System.nanoTime();
   private Optional<HealthIssue> logged = Optional.empty();
 
-  /** A {@code runOnce} call keeps no entry in use, so it does not remove a contract's provider. */
   public Manifest(LoopContext context, HandlerManifest handlers) {
     this.leases = context.leases();
-    this.scheduler = context.config().scheduler();
+    this.recurringJobs = context.config().scheduler();
     this.handlers = handlers;
-    this.providers =
+    // A runOnce call has no heartbeat that would keep its entries in use. If it could remove a
+    // contract's provider, a call that names none would lift the limits that another has stored.
+    this.providerEntries =
         ofProviders(context.config().registrations()).stream()
-            .filter(manifestEntry -> context.isBackground() || !manifestEntry.endsWith(NO_PROVIDER))
+            .filter(entry -> context.isBackground() || !entry.endsWith(NO_PROVIDER))
             .toList();
   }
 
-  /** Returns all entries of a worker's manifest, for its row. */
+  /** Returns all entries of a worker, which its heartbeat stores in {@code durable.worker}. */
   public static String[] of(WorkerConfig config) {
     return Stream.concat(
             ofProviders(config.registrations()).stream(), config.scheduler().manifest().stream())
@@ -72,7 +77,10 @@ public final class Manifest {
     return manifest;
   }
 
-  /** Returns a row of {@code durable.provider}. Other releases compare this text with theirs. */
+  /**
+   * Returns a row of {@code durable.provider}. Workers of different releases compare this text, so
+   * its format must not change.
+   */
   private static String json(Provider provider) {
     return "{%s,%s,\"failure_threshold\":%s,\"cooldown\":\"%s\",\"account_per_scope\":%s}"
         .formatted(
@@ -93,8 +101,8 @@ public final class Manifest {
    * a claim.
    */
   void update(StoreConnection runtime) throws SQLException {
-    if (nextCheckAt - System.nanoTime() <= 0 && !providers.isEmpty()) {
-      pendingProviders = runtime.execute(c -> leases.declareProviders(c, providers));
+    if (nextCheckAt - System.nanoTime() <= 0 && !providerEntries.isEmpty()) {
+      pendingProviders = runtime.execute(c -> leases.declareProviders(c, providerEntries));
       nextCheckAt =
           System.nanoTime()
               + (pendingProviders.isEmpty() ? CHECK_INTERVAL : Scheduler.MANIFEST_RETRY_DELAY)
@@ -109,14 +117,15 @@ public final class Manifest {
     handlers.update(runtime);
   }
 
+  /** Returns the entries about providers and schedules that are not in effect, if any. */
   Optional<HealthIssue> issue() {
-    List<String> pendingSchedules = scheduler.entriesNotInEffect();
+    List<String> pendingSchedules = recurringJobs.entriesNotInEffect();
     if (pendingProviders.isEmpty() && pendingSchedules.isEmpty()) {
       return Optional.empty();
     }
     String subjects =
         Stream.concat(pendingProviders.stream(), pendingSchedules.stream())
-            .map(manifestEntry -> manifestEntry.substring(0, manifestEntry.lastIndexOf(' ')))
+            .map(entry -> entry.substring(0, entry.lastIndexOf(' ')))
             .collect(Collectors.joining(", "));
     return Optional.of(
         new HealthIssue(Problem.CONFIGURATION_NOT_IN_EFFECT, "the store differs in " + subjects));

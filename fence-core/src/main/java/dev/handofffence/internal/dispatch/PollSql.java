@@ -77,6 +77,7 @@ final class PollSql {
   /** Seconds until the partition's first job is due; zero or negative if it already is. */
   static final Field<Double> DUE_IN = named("due_in", SQLDataType.DOUBLE);
 
+  /** The position of a partition in the scan. Row 0 is the starting point, and not a result. */
   private static final Field<Integer> PARTITION_NUMBER = column(PARTITIONS, STEP);
 
   /** Seconds until the first deferred job is due, or null if there is none. */
@@ -164,6 +165,7 @@ final class PollSql {
   private static Statement poll() {
     // For an unsupported contract, the smallest scope key skips its remaining partitions.
     Field<Long> scopeBound = when(SUPPORTED, SCOPE_KEY).otherwise(inline(Long.MIN_VALUE));
+    // One step of the recursion: the last job of the partition before the current one.
     Table<?> next =
         select(JOB.CONTRACT_KEY, JOB.SCOPE_KEY, JOB.RANK, JOB.DUE_AT)
             .from(JOB)
@@ -176,6 +178,7 @@ final class PollSql {
             .limit(inline(1))
             .asTable("next");
     Field<Long> contract = column(next, JOB.CONTRACT_KEY);
+    // The due time of a partition's first job. Reading it has to pass the dead index entries.
     Field<Instant> firstDueAt =
         field(
             select(JOB.DUE_AT)
@@ -238,10 +241,15 @@ final class PollSql {
         .and(condition);
   }
 
+  /** Matches the jobs that a claim can take once they are due. */
   private static Condition isReady(DispatchQueue row) {
     return isReviewed(row).and(row.DEFERRED_UNTIL.eq(ClaimSql.NOT_DEFERRED));
   }
 
+  /**
+   * Matches the ready jobs that wait neither for their ordering key nor for a review after a
+   * failover. They may be deferred.
+   */
   private static Condition isReviewed(DispatchQueue row) {
     return row.STATE
         .eq(inline(DispatchState.ready))

@@ -12,7 +12,10 @@ final class PollTimer {
 
   private static final long MIN_POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /** A slow poll may only have waited, for example for a failover. */
+  /**
+   * A poll can be slow without being expensive, for example during a failover. It must not delay
+   * the next one for long.
+   */
   private static final long MAX_POLL_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
@@ -31,6 +34,7 @@ final class PollTimer {
     this.nextPollAt = now;
   }
 
+  /** Whether the worker should poll although it still knows partitions with due jobs. */
   boolean isDue(long now) {
     return nextPollAt - now <= 0;
   }
@@ -39,6 +43,11 @@ final class PollTimer {
     nextPollAt = now;
   }
 
+  /**
+   * Notes a poll, whose duration determines when the next one is due.
+   *
+   * @param nextDueIn the time until the next job that it has seen becomes due, or null
+   */
   void polled(long startedAt, long now, @Nullable Duration nextDueIn) {
     long interval = Math.min(MAX_POLL_INTERVAL_NANOS, POLL_COST_FACTOR * (now - startedAt));
     this.nextPollAt = now + Math.max(MIN_POLL_INTERVAL_NANOS, interval);
@@ -52,15 +61,21 @@ final class PollTimer {
     nextDueIn = null;
   }
 
+  /**
+   * Notes a claim. If it has found jobs, more may have arrived elsewhere in the meantime.
+   *
+   * @param skippedJobs whether it started at a cursor, and so may have missed older jobs
+   */
   void claimed(boolean foundJobs, boolean skippedJobs) {
     needsPoll |= foundJobs || skippedJobs;
   }
 
   /** Whether the worker must poll before it can conclude that no job is due. */
-  boolean owesPoll() {
+  boolean needsPoll() {
     return needsPoll;
   }
 
+  /** Returns the time from the last poll until a job is due, or {@link Long#MAX_VALUE}. */
   long nanosUntilNextJob() {
     return nextDueIn == null ? Long.MAX_VALUE : nextDueIn.toNanos();
   }

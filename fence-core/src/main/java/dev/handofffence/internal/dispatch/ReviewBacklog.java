@@ -28,6 +28,7 @@ import java.util.Map;
  */
 final class ReviewBacklog {
 
+  /** The jobs of one contract and scope that were last reviewed for the same failover. */
   private record Group(int failoverNo, long contractKey, long scopeKey) {}
 
   private static final Group START = new Group(Integer.MIN_VALUE, 0, 0);
@@ -46,12 +47,14 @@ final class ReviewBacklog {
   List<JobKey> next(Connection dispatcher, int limit) throws SQLException {
     boolean isFromStart = cursors.isEmpty();
     List<JobKey> jobs = takeTurns(scan(dispatcher), limit);
+    // The scan has reached the end, but there may be jobs before the place where it began.
     if (jobs.size() < limit && !isFromStart) {
       jobs.addAll(takeTurns(scan(dispatcher), limit - jobs.size()));
     }
     return jobs;
   }
 
+  /** Reads the next candidates, and moves the cursors. */
   private List<Row> scan(Connection dispatcher) throws SQLException {
     Binds binds = StoreSql.bind(new Binds(), store);
     RoundTrip roundTrip = new RoundTrip().add(Script.of(PollSql.ENTER, ReviewSql.CLEARED), binds);
@@ -70,6 +73,7 @@ final class ReviewBacklog {
     for (Statement scan : SCANS) {
       Rows rows = results.of(scan);
       pool.addAll(rows);
+      // A scan that has visited as many groups as it may continues after the last of them.
       rows.stream()
           .filter(row -> row.get(ReviewSql.STEP) == ReviewSql.POOL_SIZE)
           .forEach(row -> cursors.put(scan, group(row)));

@@ -61,7 +61,10 @@ final class ReviewSql {
 
   private static final DispatchQueue JOB = DISPATCH_QUEUE.as("p");
 
-  /** Stands for the group of deferred jobs, so that the next jump skips the rest of them. */
+  /**
+   * The {@code deferred_until} of the group of deferred jobs. It is later than that of any job, so
+   * the next jump in the index skips all of them.
+   */
   private static final Field<Instant> LAST = field("'infinity'::timestamptz", SQLDataType.INSTANT);
 
   private static final Condition IS_READY =
@@ -69,9 +72,11 @@ final class ReviewSql {
   private static final Condition IS_SUSPENDED_OR_BLOCKED =
       JOB.STATE.eq(inline(DispatchState.suspended)).or(JOB.BLOCKED);
 
+  /** Whether reviews must wait, because the workers may be about to confirm the failover. */
   static final Field<Boolean> AWAITS_ANSWERS =
       field(isTrue(SERVER.REVIEW_AT.gt(SessionSettings.clock()))).as("awaits_answers");
 
+  /** Whether {@link #READY}, {@link #SUSPENDED} or {@link #CLEARED} would find a job. */
   static final Field<Boolean> HAS_JOBS =
       field(
               hasUnreviewed(IS_READY)
@@ -85,7 +90,10 @@ final class ReviewSql {
   static final Statement READY = unreviewed(IS_READY, /* isReady= */ true);
   static final Statement SUSPENDED = unreviewed(IS_SUSPENDED_OR_BLOCKED, /* isReady= */ false);
 
-  /** Returns jobs whose loss no longer counts, because the workers have since confirmed. */
+  /**
+   * Returns the jobs that need a second review. The first one assumed that a failover had lost some
+   * of their attempts, but the workers have since confirmed that it has not.
+   */
   static final Statement CLEARED =
       Statement.ofRows(
           select(CLEARED_WORK.SCOPE_KEY, CLEARED_WORK.WORK_ID)
@@ -105,11 +113,14 @@ final class ReviewSql {
   }
 
   /**
-   * Jumps from one group to the next in the index, and returns an equal share of each.
+   * Returns unreviewed jobs of many groups, so that a large group cannot delay the others. A
+   * recursive CTE jumps from one group to the next in the index. The query then reads an equal
+   * share of each group that it has visited.
    *
    * @param isReady whether the index sorts by {@code deferred_until} before the contract
    */
   private static Statement unreviewed(Condition state, boolean isReady) {
+    // Step 1: start after the group at which the last scan ended.
     var anchor =
         select(
             AFTER_FAILOVER.as(JOB.FAILOVER_NO),
@@ -120,6 +131,7 @@ final class ReviewSql {
     // The anchor declares the columns that the recursive term refers to.
     Table<?> group = name("visited").as(select(anchor.getSelect()));
     Field<Integer> step = column(group, STEP);
+    // Step 2: jump to the first job of the next group, up to POOL_SIZE times.
     List<Field<?>> key =
         isReady
             ? List.of(JOB.FAILOVER_NO, JOB.DEFERRED_UNTIL, JOB.CONTRACT_KEY, JOB.SCOPE_KEY)
@@ -145,6 +157,7 @@ final class ReviewSql {
                             step.plus(inline(1)))
                         .from(group, lateral(next))
                         .where(step.lt(inline(POOL_SIZE)))));
+    // Step 3: divide POOL_SIZE among the visited groups, and read that many jobs of each.
     Table<?> all = visited.as("every");
     Field<Integer> share =
         field(select(inline(POOL_SIZE).div(greatest(max(column(all, STEP)), inline(1)))).from(all));
@@ -158,6 +171,10 @@ final class ReviewSql {
             .where(step.gt(inline(0))));
   }
 
+  /**
+   * Returns the first jobs of a group. Only one half of the union applies: the second to the group
+   * of deferred jobs, and the first to any other.
+   */
   private static Select<?> readyJobs(Table<?> group, Field<Integer> share) {
     Condition isDeferredGroup = column(group, JOB.DEFERRED_UNTIL).eq(LAST);
     Condition isDeferred = JOB.DEFERRED_UNTIL.gt(ClaimSql.NOT_DEFERRED);

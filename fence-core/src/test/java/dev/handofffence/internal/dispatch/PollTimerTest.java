@@ -36,14 +36,14 @@ class PollTimerTest {
   @ParameterizedTest
   @CsvSource({"false, false, false", "true, false, true", "false, true, true"})
   void claimThatHasFoundOrSkippedJobs_isFollowedByAPoll(
-      boolean foundJobs, boolean skippedJobs, boolean owesPoll) {
+      boolean foundJobs, boolean skippedJobs, boolean needsPoll) {
     polls.claimed(foundJobs, skippedJobs);
     polls.claimed(false, false);
-    assertThat(polls.owesPoll()).isEqualTo(owesPoll);
+    assertThat(polls.needsPoll()).isEqualTo(needsPoll);
 
     polls.polled(0, 0, null);
 
-    assertThat(polls.owesPoll()).isFalse();
+    assertThat(polls.needsPoll()).isFalse();
   }
 
   @Test
@@ -53,7 +53,7 @@ class PollTimerTest {
 
     polls.postponed();
 
-    assertThat(polls.owesPoll()).isTrue();
+    assertThat(polls.needsPoll()).isTrue();
     assertThat(polls.nanosUntilNextJob()).isEqualTo(Long.MAX_VALUE);
   }
 
