@@ -28,8 +28,8 @@ import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
 /**
- * The statements of a {@link CommitTracker}. Each follows a preamble, which records a failover
- * first.
+ * The statements of a {@link CommitTracker}. Each follows a {@linkplain PreambleSql preamble}, so a
+ * failover has already been detected and recorded when it runs.
  */
 final class CommitTrackerSql {
 
@@ -66,14 +66,20 @@ final class CommitTrackerSql {
 
   static final Script COMMIT_NEXT = Script.of(PreambleSql.ENTER, TRACK, ServerSql.READ);
 
-  /** Needs no flush: if it is lost, the worker merely fails to confirm. */
+  /**
+   * Removes the worker's counter. The commit need not be durable: if it is lost, a later failover
+   * only waits in vain for this worker's answer.
+   */
   static final Script LEAVE =
       Script.of(
           PreambleSql.ENTER_WITHOUT_FLUSH,
           Statement.of(
               deleteFrom(WORKER_COMMIT).where(WORKER_COMMIT.WORKER_ID.eq(ClaimSql.OWNER))));
 
-  /** Needs no flush, because it precedes the claims in the WAL. */
+  /**
+   * Records that {@code runOnce} is in use. The commit need not be durable by itself: the claims
+   * follow it in the write-ahead log, so it survives if any of them does.
+   */
   static final Script REGISTER_RUN_ONCE =
       Script.of(
           PreambleSql.ENTER_WITHOUT_FLUSH,
@@ -88,7 +94,10 @@ final class CommitTrackerSql {
       field(select(max(FAILOVER.DETECTED_AT)).from(FAILOVER))
           .gt(Times.ago(UNRECEIVED_CLAIM_PERIOD));
 
-  /** The worker's leases that it has not heard of, if there was a recent failover. */
+  /**
+   * Returns the leases that this worker owns but that are newer than the last claim it has
+   * received. Returns none unless there was a recent failover.
+   */
   static final Statement UNRECEIVED =
       Statement.ofRows(
           select(

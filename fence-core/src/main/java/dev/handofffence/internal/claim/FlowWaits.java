@@ -8,10 +8,18 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Remembers which partitions must wait because of flow control, so that a worker does not keep
- * trying to claim their jobs. This is only a cache: the database enforces every limit and pause.
- * Only {@link #hasProvider}, {@link #observe}, {@link #release} and the methods about restrictions
- * are thread-safe.
+ * What a worker remembers of flow control. This is only a cache: the database enforces every limit
+ * and pause. It holds two things:
+ *
+ * <ul>
+ *   <li>A <em>wait</em> says that a claim would get no jobs from some partitions, so that the
+ *       worker does not keep trying.
+ *   <li>A <em>restriction</em> says that a provider has a limit or has recently failed. Its jobs
+ *       can be claimed, but are not prefetched, and their outcomes are recorded without delay.
+ * </ul>
+ *
+ * <p>Only {@link #hasProvider}, {@link #observe}, {@link #release} and the methods about
+ * restrictions are thread-safe.
  */
 public final class FlowWaits {
 
@@ -28,11 +36,16 @@ public final class FlowWaits {
   private static final long ALL_SCOPES = 0;
 
   /**
-   * This many failures can open the default circuit. More claims would only add unknown effects.
+   * The threshold of the default circuit breaker. Once this many sends of a contract have failed,
+   * the circuit may open as soon as they are recorded. The worker stops claiming until then,
+   * because each further job could be one more unknown effect.
    */
   private static final int MAX_UNRECORDED_FAILURES = 5;
 
-  /** How long a failure that cannot be recorded, as for a locked job, delays other claims. */
+  /**
+   * Recording a failure can take long, for example if its job is locked. After this time, the
+   * failure no longer stops claims.
+   */
   private static final long MAX_RECORDING_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** The provider names by contract key. */
@@ -85,6 +98,10 @@ public final class FlowWaits {
     return restrictedAt.containsKey(providerOf(contractKey)) || failedAt.containsKey(contractKey);
   }
 
+  /**
+   * Whether there was a sign of a restriction after a {@link System#nanoTime}, such as that of a
+   * claim.
+   */
   public boolean wasRestrictedAfter(long contractKey, long time) {
     return restrictedAt.getOrDefault(providerOf(contractKey), time) - time > 0
         || failedAt.getOrDefault(contractKey, time) - time > 0;
@@ -111,25 +128,30 @@ public final class FlowWaits {
   }
 
   /**
-   * Remembers a partition's provider, and whether it is restricted. A restriction may concern only
-   * some scopes, so it ends only when a claim finds none a second after the latest sign of one.
+   * Remembers a partition's provider, and whether it is restricted.
    *
    * @param sentAt {@link System#nanoTime()} before the claim query was sent
    */
   public void recordProvider(long contractKey, ClaimBatch.Allotment allotment, long sentAt) {
     String provider = allotment.provider();
     boolean isNew = provider != null && providers.put(contractKey, provider) == null;
-    // These waits neither reveal whether the provider has limits, nor say anything about other
-    // scopes.
-    boolean isUnknown = allotment.isPaused() || allotment.stopsOneScope();
-    if (isUnknown ? isNew : allotment.isRestricted()) {
+    if (allotment.isPaused() || allotment.stopsOneScope()) {
+      // Such a wait does not reveal whether the provider has limits for its other jobs. Keep what
+      // is known, and assume that it has if nothing is.
+      if (isNew) {
+        restrict(contractKey, sentAt);
+      }
+    } else if (allotment.isRestricted()) {
       restrict(contractKey, sentAt);
-    } else if (!isUnknown) {
+    } else {
       recordUnrestricted(contractKey, sentAt);
     }
   }
 
-  /** Like {@link #recordProvider}, for a partition to which no flow control applies. */
+  /**
+   * Notes that a claim has found no restriction. One may still apply to scopes that were not part
+   * of that claim, so it ends only if there has been no sign of it for a second.
+   */
   public void recordUnrestricted(long contractKey, long sentAt) {
     restrictedAt.computeIfPresent(
         providerOf(contractKey), (name, at) -> sentAt - at > RECHECK_NANOS ? null : at);
@@ -145,8 +167,11 @@ public final class FlowWaits {
    */
   public boolean release(Partition partition, Claim claim) {
     boolean hasFailed = !unrecorded.isEmpty() && unrecorded.remove(claim) != null;
-    boolean isNew = (hasFailed || hasProvider(partition.contractKey())) && released.add(partition);
-    return isNew && (hasFailed || isRestricted(partition.contractKey()));
+    if (!hasFailed && !hasProvider(partition.contractKey())) {
+      return false; // no wait depends on this attempt
+    }
+    // Only the first release since the last refresh has to wake the claim thread.
+    return released.add(partition) && (hasFailed || isRestricted(partition.contractKey()));
   }
 
   /** Whether a lease has ended since the last {@link #refresh}. */
@@ -191,6 +216,7 @@ public final class FlowWaits {
     awaitUnrecordedFailures(now);
   }
 
+  /** Makes the contracts wait that have {@link #MAX_UNRECORDED_FAILURES}, and no others. */
   private void awaitUnrecordedFailures(long now) {
     waitUntil.keySet().removeIf(Failing.class::isInstance);
     unrecorded.values().removeIf(failure -> now - failure.at > MAX_RECORDING_NANOS);
@@ -202,6 +228,7 @@ public final class FlowWaits {
     }
   }
 
+  /** Whether a claim should skip the partition. */
   public boolean isWaiting(Partition partition) {
     return !waitUntil.isEmpty()
         && (isWaiting(partition, ALL_SCOPES)

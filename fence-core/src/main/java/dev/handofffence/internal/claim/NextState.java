@@ -21,6 +21,10 @@ public enum NextState {
     return this == LATE ? null : WorkState.valueOf(name());
   }
 
+  /**
+   * Converts a job's state. If an outcome is reported twice, the job may have been claimed again in
+   * between. The outcome had made it {@link #READY}, so that is returned for a leased job.
+   */
   public static NextState of(WorkState state) {
     return state == WorkState.LEASED ? READY : valueOf(state.name());
   }

@@ -12,7 +12,10 @@ public record PartitionCursor(Partition partition, long position) {
   /** The position before the first job. */
   public static final long FIRST = Long.MIN_VALUE;
 
-  /** The position after the last job, from which a claim can take only a probe. */
+  /**
+   * The position after the last job. A partition with this cursor supplies no job, unless a
+   * half-open circuit chooses one of its jobs as the probe.
+   */
   public static final long END = Long.MAX_VALUE;
 
   /** Returns whether there may be jobs before this position. */

@@ -22,7 +22,7 @@ final class ProviderSql {
 
   static final Param<String[]> MANIFEST = param("manifest", SQLDataType.CLOB.array());
 
-  /** The manifest's entries that are not in effect. */
+  /** The entries of the manifest that are not in effect. */
   static final Field<String[]> PENDING = Routines.declareProviders(MANIFEST).as("pending");
 
   /** Stores providers and assigns contracts to them. Must follow the preamble. */

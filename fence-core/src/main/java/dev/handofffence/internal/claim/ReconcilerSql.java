@@ -15,7 +15,10 @@ import java.util.Map;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
-/** Stores which contracts have a reconciler, so that readers know who resolves a suspended job. */
+/**
+ * Stores which contracts have a reconciler. Processes without that code, such as the console, can
+ * then tell whether a suspended job waits for a lookup or for an operator.
+ */
 final class ReconcilerSql {
   private static final Param<String[]> CONTRACTS = param("registered", SQLDataType.CLOB.array());
   private static final Param<String[]> WITH_RECONCILER =

@@ -25,7 +25,7 @@ import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.impl.SQLDataType;
 
-/** Stores what a worker declares for its contracts. */
+/** Stores the {@link Routes} of a worker: what it declares for each contract in each scope. */
 final class RouteSql {
 
   private static final ArrayColumn<Route, Long> SCOPE_KEY =
@@ -50,7 +50,10 @@ final class RouteSql {
   static final ArrayTable<Route> ROUTES =
       new ArrayTable<>(List.of(SCOPE_KEY, CONTRACT, DESTINATION, SAFETY, WINDOW));
 
-  /** Writes and locks only the rows that differ, in the order of their keys. */
+  /**
+   * Writes the routes. Usually they are unchanged, so it skips those rows without locking them. It
+   * writes the others in the order of their keys, so that two workers cannot deadlock.
+   */
   static final Statement STORE = store();
 
   private RouteSql() {}

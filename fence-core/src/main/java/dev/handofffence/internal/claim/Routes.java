@@ -45,7 +45,9 @@ final class Routes {
     try {
       String destination = scope == null ? null : destinations.apply(contract.name(), scope);
       return new Route(scopeKey, contract, destination);
-    } catch (RuntimeException | Error e) { // the attempt asks again, and reports the failure
+    } catch (RuntimeException | Error e) {
+      // The application's function has failed for one scope, which must not fail the whole claim.
+      // The attempt calls the function again, and reports the failure for its own job.
       return new Route(scopeKey, contract, null);
     }
   }

@@ -17,6 +17,8 @@ public final class ScanBudget {
 
   private final LongSupplier nanoClock;
   private final long nanosPerEntry;
+
+  /** The time from which the next scan may start. Each entry that is read moves it forward. */
   private long paidUntil;
 
   private ScanBudget(LongSupplier nanoClock, long entriesPerSecond) {
@@ -35,6 +37,7 @@ public final class ScanBudget {
     return new ScanBudget(nanoClock, 40_000);
   }
 
+  /** Charges a scan that has read this many index entries. */
   public synchronized void spend(long entries) {
     long now = nanoClock.getAsLong();
     long debt = Math.max(-MAX_CREDIT_NANOS, paidUntil - now) + entries * nanosPerEntry;

@@ -16,7 +16,10 @@ import org.jooq.impl.SQLDataType;
  */
 public final class ScanSql {
 
-  /** A counter of the session. Only its difference within one transaction has a meaning. */
+  /**
+   * The number of entries that the session has read since PostgreSQL last flushed its statistics.
+   * That never happens within a transaction, so compare only two values of the same one.
+   */
   public static final Field<Long> ENTRIES =
       Stream.of(
               "dispatch_ready_idx",
