@@ -10,6 +10,7 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.Billing;
+import dev.handofffence.fixture.DatabaseClock;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
 import java.sql.Connection;
@@ -27,7 +28,7 @@ class StartTimeTest {
 
   private static final AuditInfo AUDIT = AuditInfo.reason("incident");
 
-  @AutoClose private static final Store store = new Store();
+  @AutoClose private final Store store = new Store(DatabaseClock.RUNNING);
 
   /** Runs due jobs against a fake payment provider and simulates elapsed time. */
   private final Billing billing = new Billing(store);

@@ -10,6 +10,7 @@ import dev.handofffence.RetryPolicy;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Billing;
+import dev.handofffence.fixture.DatabaseClock;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
 import org.junit.jupiter.api.AutoClose;
@@ -22,7 +23,7 @@ class ChangedTimeoutTest {
 
   private static final AuditInfo AUDIT = AuditInfo.reason("incident");
 
-  @AutoClose private static final Store store = new Store();
+  @AutoClose private final Store store = new Store(DatabaseClock.RUNNING);
 
   private final Billing billing = new Billing(store);
   private final WorkContract<String, String> contract =
@@ -75,7 +76,7 @@ class ChangedTimeoutTest {
   @ParameterizedTest
   @CsvSource({"3, SUCCEEDED", "5, SUSPENDED"})
   void lostAttempt_isRepeatedOnlyIfTheWorkersTimeoutFits(int hours, WorkState expected) {
-    try (Store restored = new Store()) {
+    try (Store restored = new Store(DatabaseClock.RUNNING)) {
       Billing shop = new Billing(restored);
       shop.queue().enqueueAndCommit(contract.request("order", "x"));
       shop.advance(ofHours(20));

@@ -48,7 +48,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 @ExtendWith(Seed.class)
 class ClusterLimitsTest {
 
-  @AutoClose private final FlowFixture flow = new FlowFixture();
+  @AutoClose private final FlowFixture flow = FlowFixture.withRunningClock();
 
   private static final Duration PERIOD = Duration.ofMillis(500);
   private static final WorkContract<String, String> CHARGE =
@@ -151,8 +151,8 @@ class ClusterLimitsTest {
   }
 
   /**
-   * The test simulates each day by moving the rate limit's stored timestamps into the past, so the
-   * result does not depend on the machine's speed.
+   * The test simulates each day by advancing the database's clock, so the result does not depend on
+   * the machine's speed.
    */
   @Test
   void killedWorkers_useNinetyPercentOfTheAllowance_inEqualShares() throws Exception {

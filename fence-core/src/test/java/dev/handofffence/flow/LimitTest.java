@@ -39,7 +39,7 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class LimitTest {
 
-  @AutoClose private final FlowFixture flow = new FlowFixture();
+  @AutoClose private final FlowFixture flow = FlowFixture.withRunningClock();
 
   @Test
   void concurrencyLimit_appliesAcrossContracts_evenToWorkersThatDoNotDeclareIt() throws Exception {

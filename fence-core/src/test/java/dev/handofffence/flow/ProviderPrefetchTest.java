@@ -1,7 +1,6 @@
 package dev.handofffence.flow;
 
 import static dev.handofffence.flow.FlowFixture.AUDIT;
-import static dev.handofffence.flow.FlowFixture.DAY;
 import static dev.handofffence.flow.FlowFixture.OK;
 import static dev.handofffence.flow.FlowFixture.TIMEOUT;
 import static dev.handofffence.flow.FlowFixture.until;
@@ -42,7 +41,7 @@ class ProviderPrefetchTest {
       Provider.named("bank").circuitBreaker(2, Duration.ofMinutes(15));
   private static final FlowTarget TARGET = FlowTarget.ofProvider("bank");
 
-  @AutoClose private final FlowFixture flow = new FlowFixture();
+  @AutoClose private final FlowFixture flow = FlowFixture.withRunningClock();
 
   private final List<Call> calls = new CopyOnWriteArrayList<>();
   private final AtomicBoolean hasTriggered = new AtomicBoolean();
@@ -139,9 +138,20 @@ class ProviderPrefetchTest {
     assertThat(calls).hasSize(JOBS);
   }
 
-  /** Skips locked jobs, so that it cannot deadlock with the worker. */
+  /**
+   * Ends the provider's wait and the jobs' backoffs. The clock jumps only while no job can be
+   * running, because its lease would expire. The update skips locked jobs, so that it cannot
+   * deadlock with the worker.
+   */
   private void skipWaits() {
-    flow.advance(DAY);
+    String idleWaits =
+        """
+        provider_state WHERE greatest(open_until, held_until) > now()
+          AND NOT EXISTS (SELECT FROM durable.dispatch WHERE state = 'leased')
+        """;
+    if (count(idleWaits) > 0) {
+      flow.advance(Duration.ofHours(1));
+    }
     flow.store.database.execute(
         """
         UPDATE durable.dispatch SET due_at = now() WHERE work_id IN (

@@ -28,17 +28,20 @@ public final class SimulatedClock {
           AS 'SELECT public.real_%1$s() + public.clock_ahead()';
       """;
 
+  /** The script that installs the clock. Its jumps are the column {@code public.clock.ahead}. */
+  public static final String SETUP =
+      INSTALL
+          + REPLACE.formatted("clock_timestamp", "VOLATILE")
+          + REPLACE.formatted("statement_timestamp", "STABLE")
+          + REPLACE.formatted("now", "STABLE");
+
   private final DataSource superuser;
   private volatile Duration ahead = Duration.ZERO;
 
   /** Installs the clock. Sessions that are already open may keep the real time. */
   public SimulatedClock(DataSource superuser) {
     this.superuser = superuser;
-    execute(
-        INSTALL
-            + REPLACE.formatted("clock_timestamp", "VOLATILE")
-            + REPLACE.formatted("statement_timestamp", "STABLE")
-            + REPLACE.formatted("now", "STABLE"));
+    execute(SETUP);
   }
 
   public Instant now() {
