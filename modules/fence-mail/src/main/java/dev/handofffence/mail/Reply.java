@@ -1,5 +1,6 @@
 package dev.handofffence.mail;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -33,8 +34,13 @@ record Reply(To to, int code, String text) {
   /** A message that is too large or cannot be converted (RFC 3463 sections 3.3, 3.4 and 3.7). */
   private static final Pattern BAD_CONTENT = Pattern.compile("2\\.3|3\\.4|6\\.\\d+");
 
-  /** The words of Postfix and of Exim. No standard says where a server puts its ID. */
-  private static final Pattern QUEUE_ID = Pattern.compile("(?:queued as |OK id=)([\\w-]{1,255})");
+  /** No standard says where a server puts its ID, so these are the words of common servers. */
+  private static final List<Pattern> QUEUE_IDS =
+      List.of(
+          Pattern.compile("queued as ([\\w-]{1,255})"), // Postfix
+          Pattern.compile("OK id=([\\w-]{1,255})"), // Exim
+          Pattern.compile("(\\w{8,255}) Message accepted for delivery"), // Sendmail, OpenSMTPD
+          Pattern.compile("^250 Ok ([\\p{XDigit}-]{32,255})\\s*$")); // Amazon SES
 
   boolean isError() {
     return code >= 400 && code <= 599;
@@ -59,6 +65,9 @@ record Reply(To to, int code, String text) {
   }
 
   Optional<String> queueId() {
-    return QUEUE_ID.matcher(text).results().map(id -> id.group(1)).findFirst();
+    return QUEUE_IDS.stream()
+        .flatMap(words -> words.matcher(text).results())
+        .map(id -> id.group(1))
+        .findFirst();
   }
 }
