@@ -9,6 +9,7 @@ import dev.handofffence.operator.ProviderView;
 import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkStatistics;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
@@ -22,6 +23,9 @@ record Urgency(WorkStatistics statistics, List<ProviderView> providers) {
   static final double OUTAGE_ERROR_RATE = 0.2;
   static final Duration MAX_LAG = Duration.ofMinutes(5);
 
+  /** The alert's error rate ends two minutes after the last attempt, and counts for five more. */
+  private static final Duration MAX_SILENCE = Duration.ofMinutes(7);
+
   static Urgency of(PageContext context) {
     return new Urgency(
         context.operator().statistics(WorkStatistics.Period.HOUR),
@@ -32,7 +36,22 @@ record Urgency(WorkStatistics statistics, List<ProviderView> providers) {
   boolean isFailing(String contract) {
     return openCircuit(contract).isPresent()
         || (jobs(recovering(contract)) > MAX_RECOVERING_JOBS
-            && statistics.errorRates().getOrDefault(contract, 1.0) >= OUTAGE_ERROR_RATE);
+            && statistics.errorRates().getOrDefault(contract, 1.0) >= OUTAGE_ERROR_RATE)
+        || isCrashing(contract);
+  }
+
+  /**
+   * An attempt that kills its process is never counted. In a crash loop, the error rate is
+   * therefore still that of the last healthy attempts.
+   */
+  private boolean isCrashing(String contract) {
+    List<WorkCount> lostLeases =
+        recovering(contract).stream()
+            .filter(count -> count.code().orElseThrow().startsWith("lease_expired"))
+            .toList();
+    Instant lastAttempt = statistics.lastAttempts().getOrDefault(contract, Instant.EPOCH);
+    return jobs(lostLeases) > MAX_RECOVERING_JOBS
+        && lastAttempt.plus(MAX_SILENCE).isBefore(statistics.readAt());
   }
 
   /** Returns the jobs that wait for a retry or a lookup after a failure, largest group first. */
