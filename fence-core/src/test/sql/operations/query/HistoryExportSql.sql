@@ -239,6 +239,7 @@ from (
           and ((durable.operator_command.performed_at >= durable.work_history.recorded_at) is true)
           and durable.operator_command.kind = durable.work_history.event
           and durable.operator_command.actor = durable.work_history.actor
+          and durable.operator_command.reason = durable.work_history.reason
         )
         order by greatest(durable.operator_command.performed_at, durable.work_history.recorded_at)
         fetch next 1 rows only

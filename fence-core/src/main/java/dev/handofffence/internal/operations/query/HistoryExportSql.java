@@ -235,6 +235,7 @@ final class HistoryExportSql {
             .and(Conditions.isTrue(command.PERFORMED_AT.ge(history.RECORDED_AT)))
             .and(command.KIND.eq(history.EVENT))
             .and(command.ACTOR.eq(history.ACTOR))
+            .and(command.REASON.eq(history.REASON))
             .orderBy(greatest(command.PERFORMED_AT, history.RECORDED_AT))
             .limit(inline(1))
             .asTable("recorded");
