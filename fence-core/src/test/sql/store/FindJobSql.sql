@@ -20,8 +20,27 @@ select
   ),
   pg_catalog.set_config('enable_seqscan', 'off', true);
 
--- FindJobSql.BY_KEY[1]: FindJobSql.FIND
--- FindJobSql.BY_KEY[2]
+-- FindJobSql.BY_KEY[1]
+select
+  pg_catalog.set_config(
+    'durable.callers_enable_sort',
+    pg_catalog.current_setting('enable_sort'),
+    true
+  ),
+  pg_catalog.set_config('enable_sort', 'off', true);
+
+-- FindJobSql.BY_KEY[2]: FindJobSql.FIND
+-- FindJobSql.BY_KEY[3]
+select pg_catalog.set_config(
+  'enable_sort',
+  coalesce(
+    pg_catalog.current_setting('durable.callers_enable_sort', true),
+    ''
+  ),
+  true
+);
+
+-- FindJobSql.BY_KEY[4]
 select
   pg_catalog.set_config(
     'durable.scopes',

@@ -81,17 +81,22 @@ public final class FindJobSql {
 
   private static final Script BY_KEY =
       Script.of(
-          Statement.of(
-              select(StoreSql.SAVE_SCOPES, StoreSql.setScope(SCOPE_KEY))
-                  .select(PlannerSql.DISABLE_SEQSCAN)),
-          FIND,
-          Statement.of(select(StoreSql.RESTORE_SCOPES, PlannerSql.RESTORE_SEQSCAN)));
+              Statement.of(
+                  select(StoreSql.SAVE_SCOPES, StoreSql.setScope(SCOPE_KEY))
+                      .select(PlannerSql.DISABLE_SEQSCAN)))
+          .then(PlannerSql.withoutSort(FIND))
+          .then(
+              Script.of(Statement.of(select(StoreSql.RESTORE_SCOPES, PlannerSql.RESTORE_SEQSCAN))));
 
   private FindJobSql() {}
 
   /**
    * Selects columns of the {@code work} row with the given scope, contract name and job key. The
    * job key is stored in {@code idempotency_key}.
+   *
+   * <p>With 70 to 220 jobs, the index of the keys is one level deeper than the primary key. A sort
+   * then looks cheaper, and its cached plan would later scan the whole scope. Therefore run the
+   * query {@linkplain PlannerSql#withoutSort without sorts}.
    */
   public static <R extends Record> SelectForUpdateStep<R> byKey(
       SelectFromStep<R> columns, Field<Long> scopeKey, Field<String> contract, Field<String> key) {
