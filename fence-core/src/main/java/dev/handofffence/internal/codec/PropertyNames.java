@@ -58,8 +58,9 @@ final class PropertyNames {
   }
 
   /**
-   * Keeps the name that the class ignores or Jackson writes anyway, because a creator's parameter
-   * may refer to it.
+   * Makes one property of a field and its getter. It gets the field's name if the class ignores
+   * that name, or if Jackson would write the field anyway, because a constructor parameter may
+   * refer to it. Otherwise it gets the getter's name.
    */
   private void join(Field field, Getter getter) {
     boolean isIgnored =
@@ -84,7 +85,8 @@ final class PropertyNames {
     static Optional<Getter> of(Method method) {
       Matcher name = GETTER.matcher(method.getName());
       Class<?> type = method.getReturnType();
-      // A class ignores isPaid() so that Jackson writes only its field isPaid.
+      // A class with the field isPaid may ignore its getter isPaid() on purpose, so that Jackson
+      // writes only the field. Those two must stay separate.
       boolean allowsPrefix =
           (type == boolean.class || type == Boolean.class)
               && !method.isAnnotationPresent(JsonIgnore.class);

@@ -46,7 +46,10 @@ record CalendarRule(ChronoUnit unit, int day, LocalTime time, ZoneId zone) {
     return CalendarPeriod.containing(unit, LocalDate.ofInstant(instant, zone));
   }
 
-  /** Returns the period of another timing's run. A cron run's date is that of its own time zone. */
+  /**
+   * Returns the period of this rule in which a run of an earlier timing falls. A cron run's label
+   * has its local date, which is used even if this rule has another time zone.
+   */
   CalendarPeriod periodOf(PlannedRun run) {
     CalendarPeriod named = CalendarPeriod.parse(run.label());
     if (named != null && (named.unit() == unit || named.unit() == ChronoUnit.DAYS)) {

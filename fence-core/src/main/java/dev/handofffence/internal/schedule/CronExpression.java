@@ -26,7 +26,10 @@ final class CronExpression {
 
   private static final int SUNDAY = 7;
 
-  /** The first of two years that include both lengths of February and a turn of the year. */
+  /**
+   * The start of the two years whose runs {@link #longestPeriod} examines. They include both
+   * lengths of February and a turn of the year.
+   */
   private static final LocalDate SAMPLE_START = LocalDate.of(2023, 1, 1);
 
   private enum Part {

@@ -119,8 +119,10 @@ public final class Recurrence {
   }
 
   /**
-   * Returns the run that follows another: that of the next period, unless the schedule is waiting
-   * for its start, or else the first one that is also later than the last change of the timing.
+   * Returns the run that follows another. A calendar schedule normally continues with the next
+   * period, however late that is, so that none is missed. It skips ahead only if it has been given
+   * a later start than that period. Any other schedule continues with its first run after both the
+   * given one and {@code changedAt}, because a new timing does not apply to the past.
    */
   PlannedRun successor(PlannedRun run, Instant changedAt) {
     CalendarPeriod period = CalendarPeriod.parse(run.label());

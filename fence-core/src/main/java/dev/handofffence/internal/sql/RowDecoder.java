@@ -10,7 +10,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Converts the JDBC result set of one query to {@link Rows}. Thread-safe. */
 final class RowDecoder {
-  /** Fields are normally constants. The bound protects against callers that create them. */
+  /**
+   * The size limit of the cache in {@link #indexOf}. Fields are normally constants, but a caller
+   * could create a new one for each call.
+   */
   private static final int MAX_REMEMBERED_FIELDS = 128;
 
   private final List<Field<?>> fields;

@@ -68,7 +68,8 @@ final class AvailableActions {
     if (pointless.isPresent()) {
       obstacles.put(action, pointless.get());
     } else if (action == Action.CANCEL && !work.state().isTerminal()) {
-      // This is never refused, and ends the job unless it may have had its effect.
+      // Canceling an unfinished job needs no dry run. It is never refused, and ends the job unless
+      // that may have had its effect.
       choices.put(action, work.effect() == Effect.NO ? Consequence.ENDED : Consequence.NOT_SENT);
     } else {
       examine(action, dryRunFor(action));
@@ -93,8 +94,10 @@ final class AvailableActions {
   }
 
   /**
-   * The findings are refused for the same reasons, unless an operation or a sender is awaited. They
-   * can share a dry run, because only the description of RULED_OUT depends on the consequence.
+   * Returns an action's dry run. The three findings (applied, rejected and ruled out) are normally
+   * refused for the same reasons, so they share the dry run of RULED_OUT, the only one whose
+   * description depends on the result. If that must wait for an operation or a running worker, the
+   * other two need not, and get a dry run of their own.
    */
   private CommandResult dryRunFor(Action action) {
     if (action != Action.APPLIED && action != Action.REJECTED) {

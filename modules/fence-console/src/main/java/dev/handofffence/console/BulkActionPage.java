@@ -54,7 +54,7 @@ final class BulkActionPage implements Submission {
         .toList();
   }
 
-  /** Renders the form for the matches of a filter. A command refuses a key of several jobs. */
+  /** Renders the form that applies an action to the selected jobs or to all matches of a filter. */
   Html form(WorkFilter filter) {
     List<Html> actions =
         Arrays.stream(Action.values())

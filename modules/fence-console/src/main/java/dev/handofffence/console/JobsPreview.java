@@ -53,7 +53,10 @@ record JobsPreview(PageContext context, CommandResult dryRun) {
         Labels.count(group.getValue()));
   }
 
-  /** A job that is ready despite an unknown effect needs no operator to find out the truth. */
+  /**
+   * Renders a note if the operator is about to mark jobs as applied that are still being retried. A
+   * retry with the same key finds out the truth by itself, so the action is not needed.
+   */
   private Html safeRetries(List<WorkView> jobs) {
     return dryRun.preview().consequences().containsKey(Consequence.MARKED_AS_APPLIED)
             && jobs.stream()

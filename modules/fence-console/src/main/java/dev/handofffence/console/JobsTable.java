@@ -51,8 +51,9 @@ final class JobsTable {
   }
 
   /**
-   * Without a code, a success looks like a confirmed one, and a job that needs a decision like any
-   * other. They are explained in their rows.
+   * Shows one explanation above the table for a group of rows, which refer to it by their status
+   * and code. Two statuses say too little without a code: a doubtful success would look like a
+   * confirmed one, and all jobs that need a decision alike. Those stay explained in their rows.
    */
   private void shareExplanation(Cause cause, List<WorkView> group) {
     long texts = group.stream().map(work -> explain(work).text()).distinct().count();
@@ -118,7 +119,8 @@ final class JobsTable {
           .map(Labels::running)
           .orElse(Html.EMPTY);
     }
-    // After an outage, every row would say that nothing was found. The preview shows those lookups.
+    // Omit a lookup that found nothing, which after an outage is true of every row. The preview of
+    // an action shows it.
     Optional<Html> notableLookup =
         work.lastLookup()
             .filter(lookup -> lookup.result() != LookupView.Result.NOT_FOUND)

@@ -80,7 +80,7 @@ final class RequestThreads implements Executor, AutoCloseable {
             }
           });
     } catch (OutOfMemoryError e) {
-      // The timer would never run a task again that has thrown.
+      // Swallow it, because the timer would never run a task again that has thrown.
     }
   }
 

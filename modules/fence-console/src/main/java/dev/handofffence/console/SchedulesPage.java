@@ -175,7 +175,10 @@ final class SchedulesPage implements Submission {
         });
   }
 
-  /** A search is truncated, and many scopes can have a schedule of the same name. */
+  /**
+   * Finds the submitted schedule. Each search returns only a limited number, and many scopes can
+   * have a schedule of the same name, so this searches by the name and then by the scope.
+   */
   private ScheduleView find() {
     String scope = context.field("scope");
     String name = context.field("name");
@@ -186,7 +189,10 @@ final class SchedulesPage implements Submission {
         .orElseThrow(() -> new FenceException(Problem.SCHEDULE_NOT_FOUND));
   }
 
-  /** The description usually has the amount and the customer. */
+  /**
+   * Returns the description of the schedule's last job, which usually names the amount and the
+   * customer.
+   */
   private Optional<String> lastDescription(ScheduleView schedule) {
     WorkOperator operator = context.operator();
     return schedule

@@ -94,7 +94,7 @@ final class DefaultMailServer implements MailServer {
     properties.putIfAbsent(prefix + "connectiontimeout", "10000");
     properties.putIfAbsent(prefix + "timeout", "120000");
     properties.putIfAbsent(prefix + "writetimeout", "120000");
-    // The outcome must be one reply to one final dot.
+    // A message must go to all recipients or to none, with one reply that says which.
     properties.put(prefix + "sendpartial", "false");
     properties.put(prefix + "reportsuccess", "false");
     properties.put(prefix + "chunksize", "-1");

@@ -79,7 +79,10 @@ final class ApplicationJooq implements SmartInitializingSingleton {
     return candidates.values().stream().findAny().orElseGet(DefaultConfiguration::new);
   }
 
-  /** Another pool or a wrapper can lead to the same database, so the server is asked. */
+  /**
+   * Whether a configuration leads to the queue's database. It can do so through another pool or a
+   * wrapper, so this asks the server instead of comparing objects.
+   */
   private boolean usesDatabase(String bean, Configuration configuration) {
     ConnectionProvider connections = configuration.connectionProvider();
     if (connections instanceof DataSourceConnectionProvider provider

@@ -65,7 +65,10 @@ class LostConnectionAutoConfiguration {
       return null;
     }
 
-    /** A FenceException can also wrap the failure of a key service. */
+    /**
+     * Whether the failure comes from the database. A FenceException can also wrap the failure of a
+     * key service.
+     */
     private static boolean isOfServer(@Nullable Throwable failure) {
       return failure instanceof SQLException
           || failure instanceof FenceException

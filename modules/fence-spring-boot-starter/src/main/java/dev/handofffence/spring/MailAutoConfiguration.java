@@ -29,7 +29,10 @@ class MailAutoConfiguration {
 
   private static final Logger LOG = LoggerFactory.getLogger(MailAutoConfiguration.class);
 
-  /** A name that never resolves (RFC 6761 section 6.4). The default, localhost, might deliver. */
+  /**
+   * The host of a server that must send nothing. This name never resolves (RFC 6761 section 6.4),
+   * whereas the default, localhost, might deliver.
+   */
   private static final String NO_HOST = "no-mail-sender.invalid.";
 
   private static final Set<String> SENDING_METHODS =

@@ -38,7 +38,8 @@ final class Tenancy {
   /** Throws if the starter's worker would run jobs without their tenant. */
   void requireBindable() {
     boolean isMultiTenant = declared().isPresent() || reasonToBind().isPresent();
-    // This bean exists only together with the starter's queue.
+    // ApplicationJooq exists only together with the starter's queue, so without it, the application
+    // has its own.
     if (isMultiTenant && beans.getBeanProvider(ApplicationJooq.class).getIfAvailable() == null) {
       throw new SetupException(
           "The application has tenants and its own WorkQueue bean, to which the starter cannot"

@@ -15,7 +15,10 @@ sealed interface ChangeRequest extends Request {
 
   String paymentIntent();
 
-  /** The error names the PaymentIntent even if someone else has changed it. */
+  /**
+   * Stripe's error names the PaymentIntent even if someone else has changed it, so it counts only
+   * if this request did.
+   */
   @Override
   default Optional<Operation> operationIn(StripeError error, UUID providerKey) {
     return Optional.ofNullable(error.getPaymentIntent())
@@ -56,7 +59,9 @@ sealed interface ChangeRequest extends Request {
     }
 
     /**
-     * Stripe does not say whether a failed capture keeps its metadata, so the status counts too.
+     * A capture has succeeded if the PaymentIntent has this job's metadata and no longer awaits a
+     * capture. The metadata alone is not enough, because Stripe does not say whether a failed
+     * capture stores it.
      */
     @Override
     public boolean caused(Operation operation, UUID providerKey) {

@@ -17,7 +17,10 @@ import java.util.Optional;
 @FunctionalInterface
 interface Charges<X extends Exception> {
 
-  /** For the answer to a job's own request, which nothing precedes. */
+  /**
+   * No earlier charges. This is for the response to a job's own request, which has just created the
+   * PaymentIntent.
+   */
   Charges<RuntimeException> NONE = List::of;
 
   List<Charge> list() throws X;

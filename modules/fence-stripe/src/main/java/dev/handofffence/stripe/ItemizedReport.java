@@ -28,7 +28,10 @@ final class ItemizedReport {
   private static final String PAYMENT_INTENT = "payment_intent_id";
   private static final String METHOD = "payment_method_type";
 
-  /** A hold has the same entries as a payment, and a cancellation has none. */
+  /**
+   * The kinds whose metadata the report needs. A hold uses the same metadata keys as a payment, and
+   * a cancellation has none.
+   */
   private static final List<Kind> WITH_METADATA = List.of(Kind.PAYMENT, Kind.CAPTURE, Kind.REFUND);
 
   static final List<String> COLUMNS =

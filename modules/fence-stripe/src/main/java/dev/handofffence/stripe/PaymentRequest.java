@@ -23,7 +23,8 @@ record PaymentRequest(PaymentIntentCreateParams params) implements Request {
       throw DefaultStripeAccount.invalid(
           "a payment cannot have manual capture; use hold(..) and capture(..)");
     }
-    // Nothing would show later that an on-session customer can try a declined payment again.
+    // Refuse a payment with the customer present. That customer could try again after a decline,
+    // and a later lookup could not tell that the decline is not final.
     if (Boolean.FALSE.equals(params.build().getOffSession())) {
       throw DefaultStripeAccount.invalid(
           "a job cannot make an on-session payment; leave off_session unset");

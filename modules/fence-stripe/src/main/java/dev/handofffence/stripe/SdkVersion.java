@@ -2,7 +2,10 @@ package dev.handofffence.stripe;
 
 import com.stripe.Stripe;
 
-/** Keeps a stripe-java that the application has chosen from failing after a handoff. */
+/**
+ * Refuses a version of stripe-java that is too old, at startup. It would otherwise fail after a
+ * handoff, and leave the job ambiguous.
+ */
 final class SdkVersion {
 
   private static final int OLDEST_MAJOR = 30;

@@ -18,7 +18,8 @@ final class ExclusiveGauge {
   private ExclusiveGauge() {}
 
   /**
-   * Filters can add tags, so only the registration itself shows whether the gauge is new.
+   * Registers a gauge. A meter filter can add tags, so we cannot look for an existing gauge in
+   * advance, and compare the registry before and after instead.
    *
    * @throws IllegalStateException if the registry, or one that it forwards to, has the gauge
    */

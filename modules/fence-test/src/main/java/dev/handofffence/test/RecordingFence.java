@@ -14,7 +14,7 @@ import org.jooq.impl.DSL;
 
 /**
  * Wraps the fence to record handoffs and inject faults, for an executor under test that calls
- * {@code job.fence()} instead of {@code work.handOff}.
+ * {@code job.fence()} instead of {@code job.handOff}.
  */
 record RecordingFence(HandoffFence fence, RecordedAttempt attempt) implements HandoffFence {
 

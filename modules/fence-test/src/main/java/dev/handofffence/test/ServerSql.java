@@ -25,7 +25,7 @@ final class ServerSql {
    */
   static void createRoles(DataSource superuser, List<String> roles, String password) {
     DSLContext dsl = dsl(superuser);
-    // Both jOOQ and the server can log the statement.
+    // Send only a hash of the password, because both jOOQ and the server can log the statement.
     String hash = PasswordUtil.encodeScramSha256(password.toCharArray());
     for (String role : roles) {
       try {

@@ -62,7 +62,10 @@ final class EpochRotation {
     return next;
   }
 
-  /** An operator prepares a copy for staging, but the shell still points to production. */
+  /**
+   * Refuses a rotation while workers are connected. That suggests a mistake: the operator wants to
+   * prepare a copy for staging, but the shell still points to production.
+   */
   private static void requireNoWorkers(Connection connection, Binds binds) throws SQLException {
     List<String> workers =
         RoundTrip.query(connection, EpochSql.CONNECTED_WORKERS, binds)

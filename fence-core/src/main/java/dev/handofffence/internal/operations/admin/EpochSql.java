@@ -41,8 +41,8 @@ final class EpochSql {
       SessionSettings.function("pg_postmaster_start_time", SQLDataType.INSTANT);
 
   /**
-   * Lists the connected workers of the expected epoch. A fresh snapshot has recent heartbeats too,
-   * but they precede the start of its server.
+   * Lists the connected workers of the expected epoch. A copy that was just restored from a
+   * snapshot has recent heartbeats too, so only those since the server's start count.
    */
   static final Statement CONNECTED_WORKERS =
       Statement.ofRows(
@@ -59,7 +59,10 @@ final class EpochSql {
 
   private EpochSql() {}
 
-  /** The rotation also stands for a failover that has not been recorded yet. */
+  /**
+   * Records the rotation as a failover, because the database may have been restored. This also
+   * covers an earlier failover that nobody has recorded yet.
+   */
   private static Statement recordFailover() {
     return Statement.of(
         select(

@@ -76,7 +76,8 @@ record SchemaInspection(
         .flatMap(table -> missing(columns, table))
         .forEach(details::add);
     details.addAll(CatalogSql.values(RoundTrip.query(connection, CatalogSql.DISABLED_PROTECTIONS)));
-    // Only the release that adds a view knows whether it is meant to show all scopes.
+    // Some views show all scopes on purpose. We cannot tell that for a view that a newer release
+    // has added, so only our own views are checked then.
     CatalogSql.values(RoundTrip.query(connection, CatalogSql.VIEWS_WITHOUT_INVOKER)).stream()
         .filter(view -> !isNewer || tables().anyMatch(table -> table.getName().equals(view)))
         .forEach(view -> details.add(view + ": security_invoker is off"));

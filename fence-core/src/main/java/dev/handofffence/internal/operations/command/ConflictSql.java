@@ -49,7 +49,7 @@ final class ConflictSql {
   /** The position of the conflict's outcome among those of its job. */
   static final Param<Integer> ENTRY = param("entry", SQLDataType.INTEGER);
 
-  /** One outcome can be part of several conflicts. */
+  /** The kind is part of a conflict's key, because one outcome can be part of several conflicts. */
   static final Param<String> CONFLICT_KIND = param("conflict_kind", SQLDataType.CLOB);
 
   /** The time of the previous page's last conflict. Its job ID, entry and kind break ties. */
@@ -105,14 +105,14 @@ final class ConflictSql {
     Field<Integer> entry = column(page, CONFLICT.ENTRY);
     Table<?> job =
         WorkViewSql.selectJob(scopeKey, workId)
-            .offset(inline(0)) // prevents flattening into a join
+            .offset(inline(0)) // keeps the planner from joining whole tables
             .asTable("job");
     Table<?> outcome =
         select(OUTCOME.SOURCE, OUTCOME.REFERENCE, OUTCOME.RESULT)
             .from(OUTCOME)
             .where(isJob(OUTCOME, scopeKey, workId))
             .and(OUTCOME.ENTRY.eq(entry))
-            .offset(inline(0)) // prevents flattening into a join
+            .offset(inline(0)) // keeps the planner from joining whole tables
             .asTable("reported");
     return Statement.ofRows(
         select(entry, column(page, CONFLICT.KIND), column(page, CONFLICT.RECORDED_AT))

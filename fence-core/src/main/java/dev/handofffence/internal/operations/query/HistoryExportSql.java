@@ -208,7 +208,7 @@ final class HistoryExportSql {
             field(WORK.PAYLOAD.isNull()).as(WORK_STATE.PURGED));
     Field<UUID> id = column(page, WORK.WORK_ID);
     var history = WORK_HISTORY;
-    // The history has the reference of a reported outcome in place of a reason.
+    // For a reported outcome, the history's column "reason" holds the reference.
     Condition isReport =
         history.EVENT.in(inline("outcome"), inline("late_outcome"), inline("reversed"));
     Field<String> ofAttempt =
@@ -221,10 +221,11 @@ final class HistoryExportSql {
         when(isReport, history.REASON).when(history.STEP.eq(inline(2)), ofAttempt);
     Condition hasEvent =
         findsRow(selectOne().from(WORK_EVENT).where(ScopedSql.isJob(WORK_EVENT, SCOPE_KEY, id)));
-    // Most rows are tombstones without a history, which one lookup rules out.
+    // Most rows are purged jobs without a history. One cheap index lookup skips them.
     Condition hasHistory = condition(column(page, WORK_STATE.PURGED)).not().or(hasEvent);
 
-    // A command is recorded right after the entry that it adds, while it still locks the job.
+    // Find the audit record of an entry that a command has added. It is written right after the
+    // entry, while the job is still locked, so it is the first matching record from that time on.
     var command = OPERATOR_COMMAND;
     Table<?> record =
         select(command.LOGIN, command.ARGUMENTS)
@@ -258,13 +259,16 @@ final class HistoryExportSql {
             .and(isInPeriod(history.RECORDED_AT))
             .and(column(page, WORK.ENQUEUED_AT).lt(TO))
             .and(hasHistory)
-            .offset(inline(0)) // forces one lookup per job
+            .offset(inline(0)) // runs this subquery once per job
             .asTable("events");
     return eventsOf(
         page, events, column(events, history.LEASE_GENERATION), column(events, history.STEP));
   }
 
-  /** A command on a job is in the job's history, until the job is purged. */
+  /**
+   * Selects the commands that no job's history shows: those that concern no job, and those whose
+   * job has been purged.
+   */
   private static Statement commands() {
     var command = OPERATOR_COMMAND;
     Table<?> page =

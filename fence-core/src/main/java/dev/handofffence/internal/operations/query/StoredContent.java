@@ -41,7 +41,10 @@ public record StoredContent(
             DescriptionSql.labels(context, work)));
   }
 
-  /** The job's current effect is costly to read, and only a late result depends on it. */
+  /**
+   * Returns the job's result. One that was reported after the job had finished counts only while
+   * the effect is yes. Reading the effect is costly, so that is done only for such a result.
+   */
   private static byte @Nullable [] storedResult(OperatorContext context, WorkView work, Row row) {
     byte[] result = row.get(WorkDetailsSql.RESULT);
     byte[] late = row.get(WorkDetailsSql.LATE_RESULT);

@@ -76,7 +76,10 @@ public final class WorkViewSql {
               WORK_STATE.ENQUEUED_AT)
           .as("changed_at");
 
-  /** Null unless the job is unfinished and was claimed. Only then can its own count be lower. */
+  /**
+   * The number of the last attempt of an unfinished job. The job's own count can be lower, because
+   * an attempt that does not count is subtracted again. Null for other jobs.
+   */
   private static final Field<Integer> LAST_ATTEMPT =
       when(WORK_STATE.LEASE_GENERATION.gt(inline(0)), fromLatestPermit(PERMIT.ATTEMPT))
           .as("last_attempt");
@@ -98,7 +101,10 @@ public final class WorkViewSql {
   private static final Field<String> BLOCKED_BY =
       when(WORK_STATE.BLOCKED, keyOfBlockingJob()).as("blocked_by");
 
-  /** Only a job with a reason can have a reconciler, so other jobs are spared that lookup. */
+  /**
+   * Whether the job's callback or reconciler is failing. Only a suspended or pending job, which has
+   * a reason, is reconciled, so the second subquery is skipped for other jobs.
+   */
   private static final Field<Boolean> HAS_FAILING_CALL =
       field(isFailing("callback").or(WORK_STATE.REASON.isNotNull().and(isFailing("reconciler"))))
           .as("has_failing_call");

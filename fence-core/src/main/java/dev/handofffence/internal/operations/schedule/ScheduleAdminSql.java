@@ -99,7 +99,10 @@ final class ScheduleAdminSql {
                   .and(condition(MAY_RUN))
                   .returningResult(SCHEDULE.SCOPE_KEY)));
 
-  /** An earlier pause whose runs no worker has skipped yet becomes part of the new one. */
+  /**
+   * Pauses a schedule. The row remembers only one pause. If no worker has skipped the runs of the
+   * previous pause yet, the new one keeps its start, so that they are still skipped.
+   */
   static final Script PAUSE =
       setPaused(
           true,
