@@ -20,7 +20,7 @@ enum FixedCheck implements SendCheck {
       throw new SendRefusedException(
           "A request was refused: it can have an effect, but this thread is not performing a"
               + " job's send. Make the request during the send. If it runs on another thread, carry"
-              + " the job there with work.carryTo(..). Use SendCheck.exempt(..) only for a request"
+              + " the job there with job.carryTo(..). Use SendCheck.exempt(..) only for a request"
               + " that cannot cause a job's effect, such as one for an access token.");
     }
   }

@@ -110,7 +110,7 @@ final class ExecutorValidator {
                     + "' ("
                     + type.getName()
                     + ") runs in a transaction: @Transactional is on its class or on execute.",
-                "Remove @Transactional. work.handOff(..) begins its own transaction and"
+                "Remove @Transactional. job.handOff(..) begins its own transaction and"
                     + " commits it before the provider is called.");
           }
         });
