@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Locale;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 
 /**
  * Compares docs/reference/diagnostics.md with {@link Problem}. Regenerate the page with {@code
@@ -26,15 +27,25 @@ class DiagnosticsPageTest {
     if (Boolean.getBoolean("fence.docs.write")) {
       Files.writeString(PAGE, page());
     }
-    assertThat(PAGE).content().isEqualTo(page());
+    assertThat(PAGE)
+        .content()
+        .as("regenerate the page with \"-Dfence.docs.write=true\"")
+        .isEqualTo(page());
   }
 
   @Test
   void codes_areUnique() {
-    assertThat(Arrays.stream(Problem.values()).map(Problem::code)).doesNotHaveDuplicates();
+    assertThat(Arrays.stream(Problem.values()).map(Problem::code))
+        .as(
+            "give a new problem the number after the highest of its range: DUR1xx for a call or a job, DUR4xx for the store or a worker")
+        .doesNotHaveDuplicates();
   }
 
   @Test
+  @DisabledIfSystemProperty(
+      named = "fence.docs.write",
+      matches = "true",
+      disabledReason = "the build has packaged the page before it was regenerated")
   void docsUri_resolvesToTheEntry() throws IOException {
     for (Problem problem : Problem.values()) {
       try (InputStream page = problem.docs().toURL().openStream()) {
