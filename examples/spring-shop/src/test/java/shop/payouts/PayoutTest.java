@@ -86,7 +86,6 @@ class PayoutTest {
     "ada, paid, paid",
     "ada, rejected, unpaid",
     "ada, processing, open",
-    "ada, new_status, open",
     "lost-response, paid, paid"
   })
   void webhook_reportsTheOutcome(String account, String atTheBank, String inTheShop) {
@@ -135,6 +134,17 @@ class PayoutTest {
 
     assertThat(status()).isEqualTo("unpaid");
     assertThat(bank.transfers()).hasSize(1);
+  }
+
+  @Test
+  void eventWithAnUnmappedStatus_isRefusedSoThatTheBankRepeatsIt() {
+    payOut("ada");
+    bank.settle("new_status");
+
+    assertThatThrownBy(() -> bank.sendEvents(shop)).hasMessageStartingWith("500");
+
+    worker.runDue();
+    assertThat(status()).isEqualTo("open");
   }
 
   @Test

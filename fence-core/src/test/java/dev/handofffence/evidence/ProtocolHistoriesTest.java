@@ -27,7 +27,7 @@ class ProtocolHistoriesTest {
     shop.deploy(PROVIDER_KEYED);
 
     shop.attempt(ORDER, PAY_THEN_TIME_OUT);
-    row("The provider charges the card, but the call times out.", "Unanswered");
+    row("The provider charges the card, but the call times out.", "Ambiguous");
     shop.runLater();
     row("The retry has the same key, and the provider returns the first charge.", "Applied");
 
