@@ -6,8 +6,10 @@ import dev.handofffence.WorkState;
 /**
  * The state of a job as the console and the CLI present it. It is derived from the stored {@link
  * WorkState} and the database clock.
+ *
+ * <p>A finished job keeps its status if its effect changes later, as when a debit is returned. To
+ * learn whether the effect has happened, use {@link WorkView#effect}.
  */
-@Provisional
 public enum DisplayStatus {
   /** Waiting for a start time that was set by a delay, {@code runAt}, reschedule or snooze. */
   SCHEDULED(WorkState.READY),
@@ -56,6 +58,7 @@ public enum DisplayStatus {
   }
 
   /** {@return whether jobs with this status count toward the {@link WorkStatistics#backlog}} */
+  @Provisional
   public boolean isInBacklog() {
     return this == QUEUED || this == RETRYING || this == CHECKING;
   }

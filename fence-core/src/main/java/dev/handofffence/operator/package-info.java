@@ -2,8 +2,8 @@
  * Queries and commands for operators. The entry point is {@link
  * dev.handofffence.operator.WorkOperator}.
  *
- * <p>The commands on jobs and the check of settlement reports are stable. Most other types are
- * {@link dev.handofffence.Provisional}, so a minor release may change them.
+ * <p>Finding and listing jobs, the commands on jobs and the check of settlement reports are stable.
+ * Most other types are {@link dev.handofffence.Provisional}, so a minor release may change them.
  *
  * <p>The package {@link dev.handofffence} says which interfaces applications may implement.
  */

@@ -27,7 +27,7 @@ record LookupForm(PageContext context) implements Submission {
   /** Renders the button if a search selects waiting jobs, and shows one with a planned lookup. */
   Html render(WorkFilter search, List<WorkView> shown) {
     boolean isAvailable =
-        (search.needsAttention() || search.state().isPresent())
+        (search.hasAttentionCondition() || search.state().isPresent())
             && shown.stream().anyMatch(work -> work.nextLookupAt().isPresent());
     return isAvailable ? form(criteria(), "all matches") : Html.EMPTY;
   }

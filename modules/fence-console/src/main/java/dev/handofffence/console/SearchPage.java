@@ -72,7 +72,7 @@ final class SearchPage {
             filter
                 .keyPrefix()
                 .map(prefix -> Html.of("<p>Keys that start with {}</p>", Labels.code(prefix))),
-            filter.needsAttention()
+            filter.hasAttentionCondition()
                 ? Html.of(
                     "<p>Only jobs that need attention are shown.</p>{}",
                     results(filter, matches, isWhole))

@@ -1,5 +1,6 @@
 package dev.handofffence.stripe;
 
+import dev.handofffence.Provisional;
 import java.util.Map;
 
 /**
@@ -8,6 +9,7 @@ import java.util.Map;
  *
  * <p>Immutable, and compared by value.
  */
+@Provisional
 public interface CustomerAction {
   /** {@return the scope of the job} */
   String scope();

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.Provisional;
 import dev.handofffence.WorkContract;
 import java.time.Duration;
 import java.util.function.Consumer;
@@ -23,6 +24,7 @@ import okhttp3.OkHttpClient;
  *         .setCustomer(charge.customer()).setPaymentMethod(charge.method())));
  * }</pre>
  */
+@Provisional
 public sealed interface StripeAccount extends StripeAdapters permits DefaultStripeAccount {
 
   /**

@@ -8,6 +8,7 @@ import com.stripe.param.RefundCreateParams;
 import dev.handofffence.Problem;
 import dev.handofffence.Provider;
 import dev.handofffence.ProviderAdapter;
+import dev.handofffence.Provisional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Take every parameter from the payload, because each attempt must send the same ones.
  */
+@Provisional
 public sealed interface StripeAdapters permits StripeAccount, DefaultStripeAdapters {
 
   /**

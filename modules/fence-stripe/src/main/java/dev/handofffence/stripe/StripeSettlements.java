@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
+import dev.handofffence.Provisional;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.SettlementAdmin;
@@ -37,6 +38,7 @@ import java.util.List;
  * other row of a job, and about each job that succeeded in the period and is not listed. Such a job
  * is missing only if Stripe does not confirm it.
  */
+@Provisional
 public sealed interface StripeSettlements permits DefaultStripeSettlements {
 
   /**

@@ -1,5 +1,6 @@
 package dev.handofffence.test;
 
+import dev.handofffence.Provisional;
 import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.util.List;
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * method, parameter or path that it does not model with HTTP 400 and the code {@code
  * not_modeled}.</b>
  */
+@Provisional
 public sealed interface FakeStripe extends AutoCloseable permits DefaultFakeStripe {
 
   /** The ID of this server's account. */
@@ -180,6 +182,7 @@ public sealed interface FakeStripe extends AutoCloseable permits DefaultFakeStri
    *
    * <p>Immutable, and compared by value.
    */
+  @Provisional
   interface Created {
     /** {@return Stripe's ID} */
     String id();
@@ -199,6 +202,7 @@ public sealed interface FakeStripe extends AutoCloseable permits DefaultFakeStri
    *
    * <p>Immutable, and compared by value.
    */
+  @Provisional
   interface Event {
     /** {@return the request body, in JSON} */
     String body();
