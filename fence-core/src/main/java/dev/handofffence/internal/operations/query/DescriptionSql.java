@@ -1,8 +1,13 @@
 package dev.handofffence.internal.operations.query;
 
 import static dev.handofffence.generated.Tables.LABEL;
+import static dev.handofffence.generated.Tables.WORK;
+import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.select;
 
+import dev.handofffence.internal.sql.ArrayColumn;
+import dev.handofffence.internal.sql.ArrayTable;
+import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.Place;
@@ -10,13 +15,14 @@ import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.operator.WorkView;
-import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
+import org.jooq.Field;
+import org.jooq.impl.SQLDataType;
 
 /** Reads the descriptions and labels of jobs. */
 public final class DescriptionSql {
@@ -27,33 +33,43 @@ public final class DescriptionSql {
               .from(LABEL)
               .where(ScopedSql.isBoundJob(LABEL)));
 
+  private static final ArrayColumn<WorkView, Long> LISTED_SCOPE =
+      ArrayColumn.of("listed", "scope_key", SQLDataType.BIGINT, job -> ScopeKey.of(job.scope()));
+  private static final ArrayColumn<WorkView, UUID> LISTED_ID =
+      ArrayColumn.of("listed", "work_id", SQLDataType.UUID, WorkView::workId);
+  private static final ArrayTable<WorkView> LISTED =
+      new ArrayTable<>(List.of(LISTED_SCOPE, LISTED_ID));
+
+  /** A subquery makes one lookup per job, whereas a join could scan a whole scope. */
+  private static final Field<byte[]> DESCRIPTION =
+      field(
+              select(WORK.DESCRIPTION)
+                  .from(WORK)
+                  .where(ScopedSql.isJob(WORK, LISTED_SCOPE.field(), LISTED_ID.field())))
+          .as("description");
+
+  private static final Statement DESCRIPTIONS =
+      Statement.ofRows(select(LISTED.ordinality(), DESCRIPTION).from(LISTED.table()));
+
   private DescriptionSql() {}
 
   /** Returns the descriptions by job ID, and omits the jobs that have none. */
   public static Map<UUID, String> descriptions(OperatorContext context, List<WorkView> jobs) {
     StoreCipher cipher = context.cipher();
     Map<UUID, String> descriptions = new HashMap<>();
-    for (WorkView job : jobs) {
-      if (job instanceof WorkSnapshot snapshot) {
-        snapshot
-            .storedDescription()
-            .ifPresent(
-                stored ->
-                    descriptions.put(
-                        job.workId(),
-                        cipher.display(
-                            Place.ofDescription(
-                                ScopeKey.of(job.scope()), job.contract(), job.key()),
-                            bytes(stored))));
+    // Each job may be in another scope.
+    for (List<WorkView> batch : OperatorContext.batches(jobs, OperatorContext.SCOPES_PER_QUERY)) {
+      List<Long> scopes = batch.stream().map(job -> ScopeKey.of(job.scope())).distinct().toList();
+      for (Row row : context.queryScopes(scopes, DESCRIPTIONS, LISTED.bind(new Binds(), batch))) {
+        WorkView job = batch.get(LISTED.indexOf(row));
+        byte[] stored = row.get(DESCRIPTION);
+        if (stored != null) {
+          Place place = Place.ofDescription(ScopeKey.of(job.scope()), job.contract(), job.key());
+          descriptions.put(job.workId(), cipher.display(place, stored));
+        }
       }
     }
     return Map.copyOf(descriptions);
-  }
-
-  private static byte[] bytes(ByteBuffer stored) {
-    byte[] bytes = new byte[stored.remaining()];
-    stored.duplicate().get(bytes);
-    return bytes;
   }
 
   /** Returns the labels of a job, sorted by name. */

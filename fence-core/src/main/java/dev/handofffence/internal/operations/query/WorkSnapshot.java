@@ -7,16 +7,13 @@ import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.LookupView;
 import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkView;
-import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The implementation of {@link WorkView}.
- *
- * @param storedDescription read with the job, which saves a lookup per listed job. Only {@link
- *     DescriptionSql} reveals it
+ * The implementation of {@link WorkView}. An application may return it as JSON, which reveals every
+ * component, so none may hold a job's content.
  */
 record WorkSnapshot(
     UUID workId,
@@ -24,7 +21,6 @@ record WorkSnapshot(
     String scope,
     String key,
     boolean isPurged,
-    Optional<ByteBuffer> storedDescription,
     String contract,
     int contractVersion,
     ProviderSafety providerSafety,

@@ -40,7 +40,6 @@ import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.LookupView;
 import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkView;
-import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -118,7 +117,6 @@ public final class WorkViewSql {
           SCOPE.SCOPE_ID,
           WORK_STATE.IDEMPOTENCY_KEY,
           WORK_STATE.PURGED,
-          WORK_STATE.DESCRIPTION,
           CONTRACT.NAME,
           CONTRACT.VERSION,
           PROVIDER_SAFETY,
@@ -209,7 +207,6 @@ public final class WorkViewSql {
         row.get(SCOPE.SCOPE_ID),
         row.get(WORK_STATE.IDEMPOTENCY_KEY),
         row.get(WORK_STATE.PURGED),
-        Optional.ofNullable(row.get(WORK_STATE.DESCRIPTION)).map(ByteBuffer::wrap),
         row.get(CONTRACT.NAME),
         Integer.parseInt(row.get(CONTRACT.VERSION)),
         Enums.of(ProviderSafety.class, row.get(PROVIDER_SAFETY)),
