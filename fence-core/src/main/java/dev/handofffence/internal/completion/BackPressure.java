@@ -17,7 +17,11 @@ import java.util.function.Predicate;
  */
 final class BackPressure {
 
-  /** Leaves room for the running attempts, their buffered outcomes and a queue of callbacks. */
+  /**
+   * The lowest limit on outstanding jobs, per executor slot. A job is also outstanding while its
+   * outcome waits to be written and while its callback is queued, so a limit of one job per slot
+   * would leave executors idle.
+   */
   private static final double JOBS_PER_EXECUTOR_SLOT = 2.5;
 
   /** If callbacks are fast, the limit is the number of jobs that they can handle in this time. */
@@ -198,7 +202,9 @@ final class BackPressure {
   private int limit(String name) {
     ContractLoad contract = contract(name);
     double min = JOBS_PER_EXECUTOR_SLOT * concurrency;
-    if (acceptsBatches.test(name)) { // each slot can run a full batch while its next one fills
+    if (acceptsBatches.test(name)) {
+      // Each callback slot needs two batches of jobs: the one that it runs, and the next one, which
+      // fills meanwhile.
       min += 2 * callbackSlots * CompletionEvent.MAX_BATCH_SIZE;
     }
     double perSlot = MAX_LAG_NANOS * contract.committedJobs / (1 + contract.committedNanos);

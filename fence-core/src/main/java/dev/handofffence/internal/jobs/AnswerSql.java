@@ -56,7 +56,7 @@ public final class AnswerSql {
   private AnswerSql() {}
 
   /** Whether the effect in the view's row may differ from what the ledger would answer now. */
-  public static boolean isInDoubt(Row row) {
+  public static boolean mayBeOutdated(Row row) {
     boolean isOnlyRunning =
         "leased".equals(row.get(WORK_STATE.STATE)) && !row.get(WORK_STATE.AMBIGUOUS);
     return !isOnlyRunning
@@ -72,10 +72,10 @@ public final class AnswerSql {
    */
   public static Map<UUID, Answer> read(Connection connection, List<Row> rows) throws SQLException {
     Map<UUID, Answer> answers = new HashMap<>();
-    List<Row> doubted = rows.stream().filter(AnswerSql::isInDoubt).toList();
+    List<Row> outdated = rows.stream().filter(AnswerSql::mayBeOutdated).toList();
     List<JobKey> keys = new ArrayList<>();
     Map<UUID, Integer> revisions = new HashMap<>();
-    for (Row row : doubted) {
+    for (Row row : outdated) {
       UUID id = row.get(WORK_STATE.WORK_ID);
       if (!row.get(FindJobSql.HAS_PENDING_FAILOVER)) {
         keys.add(JobKey.of(ScopeKey.of(row.get(SCOPE.SCOPE_ID)), id));

@@ -166,7 +166,9 @@ public final class StoreCipher {
         && !Envelope.isEncrypted(stored)
         && payload != null
         && Envelope.hasTag(payload, OLDER_THAN_ENCRYPTION)) {
-      open(payloadPlace, payload); // authenticates the tag
+      // Anybody who can write to the table could have added the tag. Decrypting the payload fails
+      // unless the tag is genuine.
+      open(payloadPlace, payload);
       return Envelope.unescape(stored);
     }
     return open(place, stored);
@@ -255,7 +257,8 @@ public final class StoreCipher {
       throw new FenceException(
           keys == null ? Problem.ENCRYPTION_KEY_MISSING : Problem.ENCRYPTION_MISMATCH);
     }
-    observe(ownDigestKeyId); // only an encrypted store has keyed digests
+    // The stored digest is keyed, so the store must be encrypted by now.
+    observe(ownDigestKeyId);
     return MessageDigest.isEqual(stored, keyed(digest));
   }
 
