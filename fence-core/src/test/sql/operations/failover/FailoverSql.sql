@@ -41,6 +41,19 @@ where (
 )
 group by durable.unfinished_work.failover_id;
 
+-- FailoverSql.COUNT_CALLBACKS
+select cast(
+  count(*)
+  as bigint
+) as row_count
+from durable.completion_event
+where durable.completion_event.scope_key = any (
+  cast(
+    :scope_keys
+    as bigint[]
+  )
+);
+
 -- FailoverSql.FINISHED_IN_DOUBT
 select durable.work.work_id
 from durable.work

@@ -48,6 +48,13 @@ where durable.contract.name = any (
   )
 );
 
+-- SettlementSql.LATEST_FAILOVER
+select (
+  select durable.server.failover_no
+  from durable.server
+  where durable.server.singleton
+) as failover_no;
+
 -- SettlementSql.LIST_FOREIGN
 select
   durable.open_foreign_operation.scope_id,
@@ -65,7 +72,7 @@ order by durable.open_foreign_operation.recorded_at desc, durable.open_foreign_o
 fetch next :limit rows only;
 
 -- SettlementSql.MATCH
-select line.ordinality, jobs.scope_key, jobs.work_id
+select line.ordinality, jobs.scope_key, jobs.work_id, jobs.contract_name
 from
   unnest(cast(
     :line_reference
@@ -76,7 +83,7 @@ from
   )) with ordinality as line (reference, provider_key, ordinality),
   lateral (
     (
-      select durable.all_provider_keys.scope_key, durable.all_provider_keys.work_id
+      select durable.all_provider_keys.scope_key, durable.all_provider_keys.work_id, durable.all_provider_keys.contract_name
       from durable.all_provider_keys
       where (
         durable.all_provider_keys.provider_key = line.provider_key
@@ -94,9 +101,9 @@ from
       )
     )
     union all (
-      select distinct named.scope_key, named.work_id
+      select distinct named.scope_key, named.work_id, named.contract_name
       from (
-        select durable.all_references.scope_key, durable.all_references.work_id
+        select durable.all_references.scope_key, durable.all_references.work_id, durable.all_references.contract_name
         from durable.all_references
         where (
           durable.all_references.reference = line.reference

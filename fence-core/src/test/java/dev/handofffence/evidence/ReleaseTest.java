@@ -113,12 +113,12 @@ class ReleaseTest {
   }
 
   @Test
-  void jobThatIsNotManual_isNotReleased() {
-    shop.deploy(RECONCILE_BEFORE_RETRY);
+  void jobOfAnotherSafety_isReleasedToo_ifNoReconcilerWillDecideIt() {
+    shop.deploy(RECONCILE_BEFORE_RETRY); // runOnce declares no reconciler
     failOver();
     shop.attempt(ORDER);
 
-    assertThat(release(Shop.byContract()).refused()).containsOnlyKeys(Problem.TRANSITION_REJECTED);
+    assertThat(release(Shop.byContract()).changed()).isOne();
   }
 
   @Test

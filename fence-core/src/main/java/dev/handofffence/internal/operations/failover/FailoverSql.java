@@ -1,5 +1,6 @@
 package dev.handofffence.internal.operations.failover;
 
+import static dev.handofffence.generated.Tables.COMPLETION_EVENT;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.FAILOVER;
 import static dev.handofffence.generated.Tables.FAILOVER_ANSWER;
@@ -55,6 +56,13 @@ public final class FailoverSql {
               .where(UNFINISHED_WORK.SCOPE_KEY.eq(any(BATCH_SCOPE_KEYS)))
               .and(UNFINISHED_WORK.FAILOVER_ID.isNotNull())
               .groupBy(UNFINISHED_WORK.FAILOVER_ID));
+
+  /** Counts the completion callbacks that have not run, in a batch of scopes. */
+  static final Statement COUNT_CALLBACKS =
+      Statement.ofRows(
+          select(ROW_COUNT)
+              .from(COMPLETION_EVENT)
+              .where(COMPLETION_EVENT.SCOPE_KEY.eq(any(BATCH_SCOPE_KEYS))));
 
   static final Statement ACKNOWLEDGE =
       Statement.of(

@@ -1,0 +1,95 @@
+package dev.handofffence.internal.lifecycle;
+
+import static java.time.temporal.ChronoUnit.SECONDS;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.operator.FailoverView;
+import java.time.Instant;
+import java.util.List;
+
+/**
+ * Decides whether a settlement report may release any job (protocol section 7). A release concludes
+ * from a payment's absence that it was not made, so the report must show no sign of being
+ * incomplete. {@link Preconditions#releaseRefusal} then decides about each job.
+ *
+ * <p>These checks cannot prove that a report is complete. If a file ends within the loss interval
+ * and its period claims more, the store knows no payment by which it could tell.
+ *
+ * @param failovers every failover of the store, newest first
+ * @param missingPayments how many successes the report lacks, not counting acknowledged ones
+ * @param operationsWithoutJob how many of its operations have no job, not counting acknowledged
+ *     ones
+ * @param unlistedContracts the contracts that have jobs to release, and no operation in the report
+ */
+public record ReportRule(
+    AppliedReport report,
+    List<FailoverView> failovers,
+    long missingPayments,
+    long operationsWithoutJob,
+    List<String> unlistedContracts) {
+
+  /**
+   * Throws unless the report may release jobs. The period comes first, because a report for the
+   * wrong days also causes the other problems, whose remedies would then mislead.
+   */
+  public void check() {
+    if (report.mayHaveLostLines(failovers.isEmpty() ? 0 : failovers.get(0).id())) {
+      throw new FenceException(
+          Problem.REPORT_PERIOD_TOO_SHORT, "one was recorded after the report was applied");
+    }
+    failovers.forEach(this::checkPeriod);
+    checkPayments();
+    checkJobs();
+    checkContracts();
+  }
+
+  /**
+   * Nobody has dealt with Monday's failover, and there is another one on Thursday. Thursday's
+   * record says nothing about the payouts that Monday's failover has lost. An acknowledged failover
+   * can be years old, so only its own remaining jobs are refused.
+   */
+  private void checkPeriod(FailoverView failover) {
+    Instant from = failover.reportFrom().orElse(null);
+    if (from != null
+        && failover.acknowledgedAt().isEmpty()
+        && !report.includes(from, failover.detectedAt())) {
+      throw new FenceException(
+          Problem.REPORT_PERIOD_TOO_SHORT,
+          "failover %d needs at least the time from %s to %s"
+              .formatted(
+                  failover.id(), from, failover.detectedAt().truncatedTo(SECONDS).plusSeconds(1)));
+    }
+  }
+
+  /**
+   * The bank's file ends last night, so it lacks the payouts that the store recorded just before
+   * the failover. It then also lacks the ones that the failover has lost.
+   */
+  private void checkPayments() {
+    if (missingPayments > 0) {
+      throw new FenceException(Problem.REPORT_LACKS_PAYMENTS, missingPayments + " in all");
+    }
+  }
+
+  /**
+   * A bank's record has no provider keys, so the line of a lost payout finds no job. That job would
+   * look unpaid, and be sent again. The same goes for a payout that the bank has declined.
+   */
+  private void checkJobs() {
+    if (operationsWithoutJob > 0) {
+      throw new FenceException(Problem.OPERATIONS_WITHOUT_JOB, operationsWithoutJob + " in all");
+    }
+  }
+
+  /**
+   * Salaries are paid once a month, so the store knows no payment in the report's period. The empty
+   * record of another account would then lack nothing, and release every salary that was lost.
+   */
+  private void checkContracts() {
+    if (!unlistedContracts.isEmpty()) {
+      throw new FenceException(
+          Problem.CONTRACT_NOT_IN_REPORT, String.join(", ", unlistedContracts));
+    }
+  }
+}

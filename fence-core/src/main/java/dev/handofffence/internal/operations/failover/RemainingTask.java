@@ -1,0 +1,49 @@
+package dev.handofffence.internal.operations.failover;
+
+import dev.handofffence.operator.RecoveryTask;
+import java.util.Locale;
+import java.util.Optional;
+
+/** The implementation of {@link RecoveryTask}. */
+record RemainingTask(Kind kind, Optional<String> contract, long count) implements RecoveryTask {
+
+  @Override
+  public String description() {
+    String of = contract.map(" of "::concat).orElse("");
+    return String.format(Locale.ROOT, "%s: %,d. %s", subject(of), count, remedy());
+  }
+
+  private String subject(String ofContract) {
+    return switch (kind) {
+      case UNRELEASED_JOBS -> "Jobs" + ofContract + " that wait for a release";
+      case FINISHED_JOBS -> "Finished jobs" + ofContract + " with an unknown effect";
+      case PAUSES -> "Pauses";
+      case BACKLOG -> "Jobs" + ofContract + " that are due, running or being looked up";
+      case CALLBACKS -> "Completion callbacks that have not run";
+      case DECISIONS -> "Jobs" + ofContract + " that each need a decision";
+      case PENDING_JOBS -> "Pending jobs" + ofContract;
+      case CONFLICTS -> "Open conflicts";
+    };
+  }
+
+  private String remedy() {
+    return switch (kind) {
+      case UNRELEASED_JOBS ->
+          "Apply the provider's record with fence settlement apply --release. The same file also releases jobs that were enqueued later.";
+      case FINISHED_JOBS ->
+          "A lost retry may have paid them. Apply the provider's record with --release, or resolve those that fence work list --effect unknown shows.";
+      case PAUSES ->
+          "They also stop lookups. Once the records are applied, end those of the recovery with fence flow resume.";
+      case BACKLOG ->
+          "Before you acknowledge the failover, wait for all but the new ones, because their callbacks may enqueue lost jobs.";
+      case CALLBACKS ->
+          "Before you acknowledge the failover, wait for all but the new ones, because they may enqueue lost jobs.";
+      case DECISIONS ->
+          "Run fence work list --needs-attention, and resolve each with the provider's answer. Before you retry an unpaid one, ask whether it is still owed.";
+      case PENDING_JOBS ->
+          "Unless webhooks report their outcomes, apply a newer record with --release when they have settled.";
+      case CONFLICTS ->
+          "Review them with fence conflicts list. A failed job that a lost retry has paid needs no refund.";
+    };
+  }
+}

@@ -1,0 +1,223 @@
+package dev.handofffence.evidence;
+
+import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
+import static dev.handofffence.WorkState.FAILED;
+import static dev.handofffence.WorkState.PENDING;
+import static dev.handofffence.WorkState.SUCCEEDED;
+import static dev.handofffence.WorkState.SUSPENDED;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
+
+import dev.handofffence.Effect;
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.evidence.Bank.Reply;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.Consequence;
+import dev.handofffence.operator.FailoverView;
+import dev.handofffence.operator.RecoveryTask;
+import dev.handofffence.operator.RecoveryTask.Kind;
+import dev.handofffence.operator.Settlement;
+import dev.handofffence.operator.SettlementAdmin;
+import dev.handofffence.operator.SettlementLine;
+import dev.handofffence.operator.SettlementResult;
+import dev.handofffence.operator.WorkOperator;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests {@link SettlementAdmin#release}. */
+class ReportReleaseTest {
+  private static final AuditInfo AUDIT = AuditInfo.reason("recovering");
+  private static final Instant END = Instant.parse("9999-01-01T00:00:00Z");
+
+  @AutoClose private final Shop shop = new Shop();
+  private final WorkOperator operator = shop.store.operator();
+
+  @BeforeEach
+  void deploy() {
+    shop.deploy(MANUAL_RESOLUTION);
+  }
+
+  @Test
+  void completeReport_sendsOnlyWhatTheBankHasNeverSeen() {
+    shop.attempt("failed-earlier", Reply.DECLINE);
+    shop.attempt("timed-out", Reply.TIME_OUT);
+    shop.disconnectStandby();
+    shop.attempt("paid");
+    shop.attempt("declined", Reply.DECLINE);
+    shop.attempt("pending", Reply.ACCEPT);
+    shop.failOver();
+    List<String> lost = List.of("paid", "declined", "pending", "unsent");
+    lost.forEach(shop::attempt);
+    SettlementResult report = apply(line("paid"), line("declined"), line("pending"));
+    assertThat(tasks())
+        .containsExactly(
+            Kind.UNRELEASED_JOBS, Kind.FINISHED_JOBS, Kind.CALLBACKS, Kind.DECISIONS, Kind.PENDING_JOBS);
+
+    CommandResult preview = operator.dryRun().settlements().release(report, AUDIT);
+    assertThat(preview.preview().consequences())
+        .isEqualTo(Map.of(Consequence.SENT, 1L, Consequence.ENDED, 2L));
+    assertThat(shop.state("unsent")).isEqualTo(SUSPENDED);
+    CommandResult result = release(report);
+    shop.runLater();
+
+    assertThat(result.changed()).isEqualTo(3);
+    assertThat(result.refused())
+        .isEqualTo(Map.of(Problem.EVIDENCE_REQUIRED, 1L, Problem.OUTCOME_PENDING, 1L));
+    assertThat(lost).map(shop::state).containsExactly(SUCCEEDED, FAILED, PENDING, SUCCEEDED);
+    assertThat(lost).map(shop.bank::requests).containsOnly(1);
+    assertThat(shop.view("failed-earlier").effect()).isEqualTo(Effect.NO);
+    assertThat(release(report).changed()).isZero();
+    assertThat(operator.failovers().remainingTasks())
+        .extracting(RecoveryTask::kind, RecoveryTask::count)
+        .containsExactly(tuple(Kind.DECISIONS, 1L), tuple(Kind.PENDING_JOBS, 1L));
+  }
+
+  @Test
+  void periodMustCoverTheFailover_andTheRefusalSaysHowFar() {
+    loseAPayout();
+    FailoverView failover = operator.failovers().list().get(0);
+    Instant from = failover.reportFrom().orElseThrow();
+
+    assertRefused(
+        apply(from.plusSeconds(1), END),
+        Problem.REPORT_PERIOD_TOO_SHORT,
+        "failover 1",
+        from.toString());
+    assertRefused(
+        apply(from, failover.detectedAt().minusSeconds(1)), Problem.REPORT_PERIOD_TOO_SHORT);
+
+    shop.acknowledgeFailover();
+    assertThat(release(apply(Instant.EPOCH, Instant.ofEpochSecond(1))).refused())
+        .containsOnlyKeys(Problem.REPORT_PERIOD_TOO_SHORT);
+    assertThat(release(apply(from, failover.detectedAt(), line("lost"))).changed()).isOne();
+  }
+
+  @Test
+  void missingPayment_stopsTheReleaseUntilItIsAcknowledged() {
+    shop.attempt("known");
+    loseAPayout();
+    SettlementResult report = apply(line("lost"));
+
+    assertRefused(report, Problem.REPORT_LACKS_PAYMENTS, "1 in all");
+    operator.conflicts().forEach(conflict -> operator.acknowledge(conflict, AUDIT));
+
+    assertThat(release(report).changed()).isOne();
+  }
+
+  @Test
+  void operationWithoutAJob_stopsTheReleaseUntilItIsAcknowledged_whateverItsStatus() {
+    loseAPayout();
+    SettlementResult report =
+        apply(
+            line("lost"),
+            SettlementLine.applied("a"),
+            SettlementLine.pending("b"),
+            SettlementLine.rejected("declined", "c"));
+
+    assertRefused(report, Problem.OPERATIONS_WITHOUT_JOB, "3 in all");
+    assertThat(tasks()).contains(Kind.CONFLICTS);
+    SettlementAdmin settlements = operator.settlements();
+    settlements.foreignOperations().forEach(each -> settlements.acknowledge(each, AUDIT));
+
+    assertThat(release(report).changed()).isOne();
+  }
+
+  @Test
+  void emptyReport_releasesNothing() {
+    loseAPayout();
+
+    assertRefused(apply(), Problem.CONTRACT_NOT_IN_REPORT, Shop.CONTRACT, "--no-record");
+  }
+
+  @Test
+  void resultOfADryRun_releasesNothing() {
+    loseAPayout();
+
+    assertRefused(shop.reconcile(true, line("lost")), Problem.INVALID_REQUEST);
+  }
+
+  @Test
+  void resultFromAnotherStore_releasesNothing() {
+    loseAPayout();
+    SettlementResult report = apply(line("lost"));
+    shop.store.database.executeWithoutTriggers(
+        "UPDATE durable.store SET store_id = gen_random_uuid()");
+
+    assertThatThrownBy(() -> operator.settlements().release(report, AUDIT))
+        .hasMessageContaining("for this store");
+  }
+
+  @Test
+  void failoverThatLosesTheReportsLines_keepsItFromReleasing() {
+    loseAPayout();
+    shop.disconnectStandby();
+    SettlementResult report = apply(line("lost"));
+    shop.failOver();
+
+    assertRefused(report, Problem.REPORT_PERIOD_TOO_SHORT, "after the report was applied");
+  }
+
+  @Test
+  void withoutAFailover_aReportReleasesNothing() {
+    shop.attempt("timed-out", Reply.TIME_OUT);
+
+    assertThat(release(apply()).changed()).isZero();
+    assertThat(shop.state("timed-out")).isEqualTo(SUSPENDED);
+  }
+
+  /** Leaves the jobs "lost" and "unsent" suspended. The bank has paid the first. */
+  private void loseAPayout() {
+    shop.disconnectStandby();
+    shop.attempt("lost");
+    shop.failOver();
+    shop.attempt("lost");
+    shop.attempt("unsent");
+  }
+
+  private SettlementLine line(String order) {
+    Bank.Operation operation = shop.bank.first(order);
+    SettlementLine line =
+        switch (operation.status) {
+          case PAID -> SettlementLine.applied(operation.reference);
+          case DECLINED -> SettlementLine.rejected("card_declined", operation.reference);
+          case PROCESSING -> SettlementLine.pending(operation.reference);
+        };
+    return line.providerKey(operation.providerKey);
+  }
+
+  private SettlementResult apply(SettlementLine... lines) {
+    return shop.reconcile(false, lines);
+  }
+
+  private SettlementResult apply(Instant from, Instant to, SettlementLine... lines) {
+    return operator
+        .settlements()
+        .applyReport(Settlement.of(Shop.CONTRACT, from, to), Stream.of(lines), AUDIT);
+  }
+
+  private CommandResult release(SettlementResult report) {
+    return operator.settlements().release(report, AUDIT);
+  }
+
+  private List<Kind> tasks() {
+    return operator.failovers().remainingTasks().stream().map(RecoveryTask::kind).toList();
+  }
+
+  private void assertRefused(SettlementResult report, Problem problem, String... details) {
+    assertThatThrownBy(() -> release(report))
+        .isInstanceOf(FenceException.class)
+        .hasMessageStartingWith(problem.code())
+        .satisfies(
+            thrown ->
+                Stream.of(details).forEach(each -> assertThat(thrown).hasMessageContaining(each)));
+    assertThat(shop.state("unsent")).isEqualTo(SUSPENDED);
+  }
+}
