@@ -1,0 +1,103 @@
+package dev.handofffence.cli;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.FailoverView;
+import dev.handofffence.operator.RecoveryTask;
+import dev.handofffence.operator.SettlementResult;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The second half of {@code fence settlement apply --release}, after the report has been recorded.
+ *
+ * @param json the fields of the command's JSON output, to which this adds its own
+ */
+record ReleaseByReport(
+    StoreCommand command, Confirmation confirmation, AuditInfo audit, Rows json) {
+
+  private static final Set<Problem> REFUSALS_OF_A_REPORT =
+      Set.of(
+          Problem.REPORT_PERIOD_TOO_SHORT,
+          Problem.REPORT_LACKS_PAYMENTS,
+          Problem.OPERATIONS_WITHOUT_JOB,
+          Problem.CONTRACT_NOT_IN_REPORT);
+
+  /** An attempt, a lookup or a webhook decides these jobs, so they are shown as waiting. */
+  private static final Set<Problem> NEED_NO_RELEASE =
+      Set.of(Problem.RECOVERING, Problem.OUTCOME_PENDING);
+
+  /** Returns the exit code. */
+  int run(SettlementResult report) {
+    try {
+      if (!confirmation.skipsPrompt && !confirm(report)) {
+        json.with("released", 0);
+        return ExitCode.USAGE;
+      }
+      boolean hasRefusedJobs = print(command.operator().settlements().release(report, audit));
+      printWhatRemains();
+      return hasRefusedJobs || !report.duplicates().isEmpty() || !report.contradicted().isEmpty()
+          ? ExitCode.PROBLEMS_FOUND
+          : ExitCode.OK;
+    } catch (FenceException e) {
+      if (!REFUSALS_OF_A_REPORT.contains(e.problem())) {
+        throw e;
+      }
+      json.with("released", 0).with("code", e.problem().code()).with("problem", e.getMessage());
+      Fence.printError(command.err(), e.getMessage());
+      command
+          .err()
+          .println(
+              "The report is recorded, but no job was released. Correct this, and repeat the command.");
+      return ExitCode.PROBLEMS_FOUND;
+    }
+  }
+
+  private boolean confirm(SettlementResult report) {
+    CommandResult preview = command.operator().dryRun().settlements().release(report, audit);
+    if (preview.changed() == 0) {
+      return true;
+    }
+    command.err().println("The report is recorded. It lists no payment of these jobs:");
+    Output.printCounts(command.err(), preview);
+    command
+        .err()
+        .println(
+            "Warning: A payment that the report lacks happens twice. Check that it has every account, and that it ends after the former server stopped.");
+    return confirmation.confirm(command, Confirmation.question(preview));
+  }
+
+  /** Returns whether a job was refused that needs an operator. */
+  private boolean print(CommandResult result) {
+    Map<Problem, Long> refused = new EnumMap<>(Problem.class);
+    refused.putAll(result.refused());
+    refused.keySet().removeAll(NEED_NO_RELEASE);
+    json.with("released", result.changed()).with("refused", Output.refusals(refused));
+    if (!command.asJson) {
+      command.out().printf(Locale.ROOT, "%,d released%n", result.changed());
+      Output.printRefusals(command.out(), refused);
+    }
+    return !refused.isEmpty();
+  }
+
+  private void printWhatRemains() {
+    List<RecoveryTask> tasks = command.operator().failovers().remainingTasks();
+    json.with("remaining", Output.tasks(tasks));
+    Output.printTasks(command.err(), tasks);
+    for (FailoverView failover : command.operator().failovers().list()) {
+      if (FailoverCommands.suspendsNewJobs(failover)) {
+        command
+            .err()
+            .println(
+                "New manual jobs keep waiting until you run fence failover acknowledge "
+                    + failover.id()
+                    + ".");
+      }
+    }
+  }
+}
