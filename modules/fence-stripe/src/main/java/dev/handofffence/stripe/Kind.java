@@ -29,6 +29,11 @@ enum Kind {
     this.scope = prefix + "scope";
   }
 
+  /** Whether a success moves money, and so gets a row in Stripe's balance report. */
+  boolean hasBalanceRows() {
+    return this != HOLD && this != CANCELLATION;
+  }
+
   Map<String, String> metadataOf(WorkContract<?, ?> contract, Work<?, ?> work) {
     return Map.of(
         providerKey,

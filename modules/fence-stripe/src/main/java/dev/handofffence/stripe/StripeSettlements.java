@@ -8,6 +8,7 @@ import dev.handofffence.Problem;
 import dev.handofffence.Provisional;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.SettlementAdmin;
 import dev.handofffence.operator.SettlementResult;
 import dev.handofffence.operator.WorkOperator;
@@ -91,4 +92,23 @@ public sealed interface StripeSettlements permits DefaultStripeSettlements {
    */
   SettlementResult applyReport(Path report, Instant from, Instant to, AuditInfo audit)
       throws IOException;
+
+  /**
+   * After a failover or restore, applies a report and passes it to {@link SettlementAdmin#release}.
+   * <b>The report must cover the whole loss, or a job that has paid can be told that it has
+   * not.</b> It is safe to repeat, and has no dry run. The discrepancies are recorded as conflicts.
+   *
+   * <p>An unfinished job is normally decided by its own lookup, so this mainly rules out the lost
+   * retries of finished jobs. Holds and cancellations are left out, because no report lists them.
+   *
+   * @param report the CSV file, as Stripe has written it
+   * @param from the start of the report's interval, inclusive
+   * @param to the end of the report's interval, exclusive
+   * @param audit the reason and actor
+   * @return the numbers of released and refused jobs
+   * @throws IOException if the file cannot be read, or Stripe cannot be asked; nothing has changed
+   * @throws FenceException as for {@link #applyReport} and {@link SettlementAdmin#release}, and
+   *     {@link Problem#INVALID_REQUEST} if the account has only holds and cancellations
+   */
+  CommandResult release(Path report, Instant from, Instant to, AuditInfo audit) throws IOException;
 }

@@ -7,9 +7,13 @@ import dev.handofffence.Effect;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.SettlementResult;
+import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkView;
+import dev.handofffence.store.WorkStore;
 import dev.handofffence.testing.CapturedLog;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,6 +31,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -65,6 +72,12 @@ class StripeSettlementsTest extends StripeFixture {
     file = directory.resolve("report.csv");
     operator = WorkOperator.of(database);
     settlements = StripeSettlements.of(operator, account, definitions);
+  }
+
+  /** The tests share a database, and an open failover would make their jobs ambiguous. */
+  @AfterEach
+  void endFailovers() {
+    operator.failovers().list().forEach(each -> operator.failovers().confirmNoDataLoss(each.id(), AUDIT));
   }
 
   @Test
@@ -223,6 +236,41 @@ class StripeSettlementsTest extends StripeFixture {
 
     settlements = settlements.inScope("default");
     assertThat(check().agrees()).isTrue();
+  }
+
+  @Test
+  void release_rulesOutLostRetries_onlyOfWhatAReportLists(DataSource database) throws IOException {
+    String paid = run(CHARGE, CARD);
+    run(CHARGE, "pm_card_chargeDeclined");
+    run(HOLD, CARD);
+    run(HOLD, "pm_card_chargeDeclined");
+    DSL.using(database, SQLDialect.POSTGRES)
+        .execute("UPDATE durable.server SET timeline = 0; SELECT durable.check_server()");
+
+    assertThatThrownBy(this::release).hasMessageContaining("DUR144");
+    row("charge", "ch_1", paid, "card");
+    assertThatThrownBy(() -> operator.settlements().release(check(), AUDIT))
+        .hasMessageContaining("DUR100");
+    assertThat(release().changed()).isOne();
+
+    assertThat(operator.list(WorkFilter.all().effect(Effect.UNKNOWN), 10))
+        .extracting(WorkView::contract)
+        .containsExactly(HOLD.name());
+  }
+
+  @Test
+  void pendingDebitWhoseAnswerWasLost_becomesPending() throws IOException {
+    stripe.dropNextResponse();
+    pay(DEBIT);
+    row("charge", "py_1", "pi_1", BANK);
+
+    assertThat(check().agrees()).isTrue();
+    assertJob(CHARGE, WorkState.PENDING, Effect.UNKNOWN);
+  }
+
+  private CommandResult release() throws IOException {
+    Files.writeString(file, HEADER + "\n" + String.join("\n", rows));
+    return settlements.release(file, Instant.EPOCH, Instant.parse("9999-01-01T00:00:00Z"), AUDIT);
   }
 
   private String run(WorkContract<String, String> contract, String payload) {
