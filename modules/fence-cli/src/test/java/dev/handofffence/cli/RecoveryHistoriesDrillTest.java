@@ -195,6 +195,7 @@ class RecoveryHistoriesDrillTest {
   @Test
   void failoverThatNobodyAcknowledgesForADay_holdsOnlyManualJobs() throws IOException {
     pay(concat(orders(PAYOUT, "earlier", 1), orders(WALLET, "earlier", 1)));
+    drill.order(orders(CARD, "lost", 1), HOUR);
     loseAnHour(FAILOVER);
     drill.pass(DAY);
     awaitHeartbeat();
