@@ -59,7 +59,11 @@ class ReportReleaseTest {
     SettlementResult report = apply(line("paid"), line("declined"), line("pending"));
     assertThat(tasks())
         .containsExactly(
-            Kind.UNRELEASED_JOBS, Kind.FINISHED_JOBS, Kind.CALLBACKS, Kind.DECISIONS, Kind.PENDING_JOBS);
+            Kind.UNRELEASED_JOBS,
+            Kind.FINISHED_JOBS,
+            Kind.CALLBACKS,
+            Kind.DECISIONS,
+            Kind.PENDING_JOBS);
 
     CommandResult preview = operator.dryRun().settlements().release(report, AUDIT);
     assertThat(preview.preview().consequences())

@@ -152,8 +152,7 @@ final class Recovery {
     String remedy = result.required("problem").asText();
     if (remedy.contains("copy its `providerKey`")) {
       copyProviderKeys(report, result);
-    } else if (remedy.contains("it has never paid")
-        && drill.bank.payments().isEmpty()) {
+    } else if (remedy.contains("it has never paid") && drill.bank.payments().isEmpty()) {
       contractsWithoutARecord = contracts;
       return true;
     }

@@ -13,7 +13,6 @@ import dev.handofffence.operator.SettlementResult;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
-import dev.handofffence.store.WorkStore;
 import dev.handofffence.testing.CapturedLog;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,13 +26,13 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.jooq.SQLDialect;
-import org.jooq.impl.DSL;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -77,7 +76,10 @@ class StripeSettlementsTest extends StripeFixture {
   /** The tests share a database, and an open failover would make their jobs ambiguous. */
   @AfterEach
   void endFailovers() {
-    operator.failovers().list().forEach(each -> operator.failovers().confirmNoDataLoss(each.id(), AUDIT));
+    operator
+        .failovers()
+        .list()
+        .forEach(each -> operator.failovers().confirmNoDataLoss(each.id(), AUDIT));
   }
 
   @Test

@@ -67,7 +67,8 @@ final class RemainingTasks {
   /** Only a preview of the release can tell which of the suspended jobs it applies to. */
   private void addSuspendedJobs(String contract, long count) {
     WorkFilter jobs = WorkFilter.all().contract(contract);
-    long unreleased = operator.dryRun().failovers().release(jobs, AuditInfo.reason("preview")).changed();
+    long unreleased =
+        operator.dryRun().failovers().release(jobs, AuditInfo.reason("preview")).changed();
     add(Kind.UNRELEASED_JOBS, contract, unreleased);
     add(Kind.DECISIONS, contract, count - unreleased);
   }
