@@ -149,9 +149,9 @@ class WrongAmountsDrillTest {
     String section =
         page.split("# " + heading + "\n", 2)[1].split("\n#", 2)[0].replaceAll("\\s+", " ");
     assertThat(section).contains(actions.keySet());
-    actions.keySet().stream()
-        .sorted(Comparator.comparingInt(section::indexOf))
-        .forEach(phrase -> actions.get(phrase).run());
+    actions.entrySet().stream()
+        .sorted(Comparator.comparingInt(action -> section.indexOf(action.getKey())))
+        .forEach(action -> action.getValue().run());
   }
 
   private WorkDefinition<Long, String> renewals() {

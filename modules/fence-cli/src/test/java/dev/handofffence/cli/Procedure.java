@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -101,12 +100,11 @@ final class Procedure {
           Pattern.compile("\\$(\\w+)")
               .matcher(parts[1])
               .replaceAll(variable -> drill.environment.getOrDefault(variable.group(1), ""));
-      Supplier<String> command =
-          () -> drill.original.run(parts[0], DocumentedCommandsTest.words(arguments));
+      String[] words = DocumentedCommandsTest.words(arguments);
       if (conditions.stream().anyMatch(line::contains)) {
-        Drill.await().until(command::get, "t"::equals);
+        Drill.await().until(() -> drill.original.run(parts[0], words), "t"::equals);
       } else {
-        command.get();
+        drill.original.run(parts[0], words);
       }
     }
   }
