@@ -2,7 +2,7 @@
 select durable.declare_providers(manifest := cast(
   :manifest
   as text[]
-)) as pending
+)) as not_in_effect
 where (
   select durable.store.epoch_no
   from durable.store

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
  *       can be claimed, but are not prefetched, and their outcomes are recorded without delay.
  * </ul>
  *
- * <p>Only {@link #hasProvider}, {@link #observe}, {@link #release} and the methods about
+ * <p>Only {@link #hasSeenProvider}, {@link #observe}, {@link #release} and the methods about
  * restrictions are thread-safe.
  */
 public final class FlowWaits {
@@ -89,7 +89,7 @@ public final class FlowWaits {
    * Whether a claim query has returned a provider name for the contract, which means that the
    * provider's flow control applies to the contract's jobs.
    */
-  public boolean hasProvider(long contractKey) {
+  public boolean hasSeenProvider(long contractKey) {
     return providers.containsKey(contractKey);
   }
 
@@ -122,7 +122,7 @@ public final class FlowWaits {
 
   /** Marks the contract's provider as restricted, if it has one. */
   void restrict(long contractKey, long now) {
-    if (hasProvider(contractKey)) {
+    if (hasSeenProvider(contractKey)) {
       restrictedAt.merge(providerOf(contractKey), now, (old, next) -> next - old > 0 ? next : old);
     }
   }
@@ -136,8 +136,9 @@ public final class FlowWaits {
     String provider = allotment.provider();
     boolean isNew = provider != null && providers.put(contractKey, provider) == null;
     if (allotment.isPaused() || allotment.stopsOneScope()) {
-      // Such a wait does not reveal whether the provider has limits for its other jobs. Keep what
-      // is known, and assume that it has if nothing is.
+      // Such a wait does not reveal whether the provider has limits for its other jobs. A provider
+      // that is already known keeps its status. One that is seen for the first time counts as
+      // restricted.
       if (isNew) {
         restrict(contractKey, sentAt);
       }
@@ -167,7 +168,7 @@ public final class FlowWaits {
    */
   public boolean release(Partition partition, Claim claim) {
     boolean hasFailed = !unrecorded.isEmpty() && unrecorded.remove(claim) != null;
-    if (!hasFailed && !hasProvider(partition.contractKey())) {
+    if (!hasFailed && !hasSeenProvider(partition.contractKey())) {
       return false; // no wait depends on this attempt
     }
     // Only the first release since the last refresh has to wake the claim thread.

@@ -21,11 +21,19 @@ public record ProviderResponse(Claim claim, Kind kind, @Nullable Duration retryA
     FAILED_UNREPEATABLE,
     /** The provider requested a delay, which starts a hold and does not affect the circuit. */
     THROTTLED,
-    /** The attempt failed before its send, which matters only if it was a probe. */
+    /**
+     * The attempt failed before its send, so no circuit breaker counts it. If it was the probe, the
+     * job that tests whether the provider has recovered, the circuit stays open for its cooldown.
+     */
     FAILED_BEFORE_SEND,
-    /** The worker could not run the job. Like {@link #NOT_SENT}, but the rate token is returned. */
+    /**
+     * The worker could not run the job. Like {@link #NOT_SENT}, but the claim also stops counting
+     * against the provider's rate limit.
+     */
     NOT_STARTED,
-    /** The attempt neither sent nor failed. If it was a probe, the next one can start at once. */
+    /**
+     * The attempt neither sent nor failed. If it was the probe, the next probe can start at once.
+     */
     NOT_SENT
   }
 }

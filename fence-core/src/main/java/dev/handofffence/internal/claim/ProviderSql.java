@@ -23,10 +23,12 @@ final class ProviderSql {
   static final Param<String[]> MANIFEST = param("manifest", SQLDataType.CLOB.array());
 
   /** The entries of the manifest that are not in effect. */
-  static final Field<String[]> PENDING = Routines.declareProviders(MANIFEST).as("pending");
+  static final Field<String[]> NOT_IN_EFFECT =
+      Routines.declareProviders(MANIFEST).as("not_in_effect");
 
   /** Stores providers and assigns contracts to them. Must follow the preamble. */
-  static final Statement DECLARE = Statement.ofRows(select(PENDING).where(StoreSql.isUsable()));
+  static final Statement DECLARE =
+      Statement.ofRows(select(NOT_IN_EFFECT).where(StoreSql.isUsable()));
 
   private static final ArrayColumn<ProviderResponse, String> KIND =
       ArrayColumn.of("response", "kind", SQLDataType.CLOB, r -> Enums.text(r.kind()));

@@ -45,7 +45,7 @@ final class BackPressure {
   /** The callbacks of a contract, or of one of its scopes. */
   private static class Load {
     /** The number of jobs that this worker has finished, and whose callbacks are still to run. */
-    int pending;
+    int queuedJobs;
 
     /** When a call was last observed, or the wait for one began. */
     long observedAt;
@@ -77,7 +77,8 @@ final class BackPressure {
   private static final class ContractLoad extends Load {
     final Map<EventBacklog, Load> scopes = new HashMap<>();
 
-    // The moving averages that correspond to committedNanos.
+    // The moving averages of the calls that committed, and of their jobs. Dividing committedNanos
+    // by them gives the usual time per call and per job.
     double committedCalls;
     double committedJobs;
 
@@ -88,9 +89,9 @@ final class BackPressure {
       return scopes.computeIfAbsent(backlog, key -> new Load());
     }
 
-    void setPending(Load scope, int jobs) {
-      pending += jobs - scope.pending;
-      scope.pending = jobs;
+    void setQueuedJobs(Load scope, int jobs) {
+      queuedJobs += jobs - scope.queuedJobs;
+      scope.queuedJobs = jobs;
     }
 
     boolean isHang(long nanos) {
@@ -102,14 +103,14 @@ final class BackPressure {
      * would pile up, and then stop all claims at the moment when the callbacks are repaired.
      */
     void refresh(long now) {
-      if (pending > 0 && isHang(now - observedAt)) {
+      if (queuedJobs > 0 && isHang(now - observedAt)) {
         // No call has ended for a long time. That counts as a hang even if none of this contract's
         // calls is running, because other callbacks may occupy every slot.
         recordHang(now - observedAt, now);
       }
       for (Load scope : scopes.values()) {
         if (isFailing() || scope.isFailing()) {
-          setPending(scope, 0);
+          setQueuedJobs(scope, 0);
         }
       }
       scopes
@@ -118,7 +119,7 @@ final class BackPressure {
               scope ->
                   scope.isFailing()
                       ? now - scope.observedAt > FAILURE_MEMORY_NANOS
-                      : scope.pending == 0);
+                      : scope.queuedJobs == 0);
     }
   }
 
@@ -145,25 +146,25 @@ final class BackPressure {
   /** Records that an attempt has finished its job. */
   synchronized void expectCallback(EventBacklog backlog) {
     ContractLoad contract = contract(backlog.contract());
-    if (contract.pending == 0) {
+    if (contract.queuedJobs == 0) {
       contract.observedAt = nanoClock.getAsLong();
     }
     Load scope = contract.scope(backlog);
-    contract.setPending(scope, scope.pending + 1);
+    contract.setQueuedJobs(scope, scope.queuedJobs + 1);
     contract.expectsCallbacks = true;
   }
 
   /** Records that an attempt has left its job unfinished. */
   synchronized void expectNoCallback(EventBacklog backlog) {
     ContractLoad contract = contract(backlog.contract());
-    contract.expectsCallbacks = contract.pending > 0;
+    contract.expectsCallbacks = contract.queuedJobs > 0;
   }
 
   /** Records that at most {@code jobs} are left, because other workers have taken the rest. */
   public synchronized void expectAtMost(EventBacklog backlog, int jobs) {
     ContractLoad contract = contract(backlog.contract());
     Load scope = contract.scope(backlog);
-    contract.setPending(scope, Math.min(scope.pending, jobs));
+    contract.setQueuedJobs(scope, Math.min(scope.queuedJobs, jobs));
   }
 
   /** Records how long a call has been running. */
@@ -187,7 +188,7 @@ final class BackPressure {
     contract.recordCall(nanos, hasCommitted, now);
     contract.committedCalls += WEIGHT * ((hasCommitted ? 1 : 0) - contract.committedCalls);
     contract.committedJobs += WEIGHT * ((hasCommitted ? jobs : 0) - contract.committedJobs);
-    contract.setPending(scope, Math.max(0, scope.pending - jobs));
+    contract.setQueuedJobs(scope, Math.max(0, scope.queuedJobs - jobs));
   }
 
   /** Whether the backlog's callbacks work, but are slow enough to limit claims soon. */
@@ -196,7 +197,7 @@ final class BackPressure {
     Load scope = contract.scopes.get(backlog);
     return scope != null
         && scope.committedNanos > scope.failedNanos
-        && contract.pending > limit(backlog.contract()) / 4;
+        && contract.queuedJobs > limit(backlog.contract()) / 4;
   }
 
   private int limit(String name) {
@@ -234,7 +235,7 @@ final class BackPressure {
     private Room(List<EventBacklog> attempts) {
       for (ContractLoad contract : contracts.values()) {
         contract.scopes.forEach(
-            (backlog, load) -> outstanding.merge(backlog.ofJobs(), load.pending, Integer::sum));
+            (backlog, load) -> outstanding.merge(backlog.ofJobs(), load.queuedJobs, Integer::sum));
       }
       for (EventBacklog backlog : attempts) {
         outstanding.merge(backlog.ofJobs(), 1, Integer::sum);
@@ -258,7 +259,8 @@ final class BackPressure {
           return Integer.MAX_VALUE;
         }
         int limit = limit(backlog.contract());
-        int ofContract = contract.pending + attemptsOfContract.getOrDefault(backlog.contract(), 0);
+        int ofContract =
+            contract.queuedJobs + attemptsOfContract.getOrDefault(backlog.contract(), 0);
         int ofScope = outstanding.getOrDefault(backlog.ofJobs(), 0);
         int jobs = Math.min(limit - ofContract, limit - limit / 5 - ofScope);
         return jobs < concurrency / 4 ? 0 : jobs;

@@ -53,7 +53,7 @@ public final class CallReporter {
    * the process, and this call may do so again, so the warning is logged first and is never
    * suppressed.
    */
-  public void recovers() {
+  public void warnOfUnfinishedCall() {
     LOG.warn(
         "Job {} ({}): {} call {} follows one that reported no result, as after a crash"
             + " or while the job was locked",

@@ -40,7 +40,7 @@ public final class Manifest {
   private final Scheduler recurringJobs;
   private final HandlerManifest handlers;
   private final List<String> providerEntries;
-  private volatile List<String> pendingProviders = List.of();
+  private volatile List<String> providersNotInEffect = List.of();
   private long nextCheckAt = System.nanoTime();
   private Optional<HealthIssue> logged = Optional.empty();
 
@@ -48,8 +48,9 @@ public final class Manifest {
     this.leases = context.leases();
     this.recurringJobs = context.config().scheduler();
     this.handlers = handlers;
-    // A runOnce call has no heartbeat that would keep its entries in use. If it could remove a
-    // contract's provider, a call that names none would lift the limits that another has stored.
+    // A runOnce call has no heartbeat that would keep its entries in use. A call whose contract
+    // names no provider could thus remove the provider, and the limits, that another call has
+    // stored. So runOnce leaves out the entries that name no provider.
     this.providerEntries =
         ofProviders(context.config().registrations()).stream()
             .filter(entry -> context.isBackground() || !entry.endsWith(NO_PROVIDER))
@@ -102,10 +103,10 @@ public final class Manifest {
    */
   void update(StoreConnection runtime) throws SQLException {
     if (nextCheckAt - System.nanoTime() <= 0 && !providerEntries.isEmpty()) {
-      pendingProviders = runtime.execute(c -> leases.declareProviders(c, providerEntries));
+      providersNotInEffect = runtime.execute(c -> leases.declareProviders(c, providerEntries));
       nextCheckAt =
           System.nanoTime()
-              + (pendingProviders.isEmpty() ? CHECK_INTERVAL : Scheduler.MANIFEST_RETRY_DELAY)
+              + (providersNotInEffect.isEmpty() ? CHECK_INTERVAL : Scheduler.MANIFEST_RETRY_DELAY)
                   .toNanos();
     }
     Optional<HealthIssue> issue = issue();
@@ -119,12 +120,12 @@ public final class Manifest {
 
   /** Returns the entries about providers and schedules that are not in effect, if any. */
   Optional<HealthIssue> issue() {
-    List<String> pendingSchedules = recurringJobs.entriesNotInEffect();
-    if (pendingProviders.isEmpty() && pendingSchedules.isEmpty()) {
+    List<String> schedulesNotInEffect = recurringJobs.entriesNotInEffect();
+    if (providersNotInEffect.isEmpty() && schedulesNotInEffect.isEmpty()) {
       return Optional.empty();
     }
     String subjects =
-        Stream.concat(pendingProviders.stream(), pendingSchedules.stream())
+        Stream.concat(providersNotInEffect.stream(), schedulesNotInEffect.stream())
             .map(entry -> entry.substring(0, entry.lastIndexOf(' ')))
             .collect(Collectors.joining(", "));
     return Optional.of(

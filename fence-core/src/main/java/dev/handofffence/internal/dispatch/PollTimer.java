@@ -62,7 +62,8 @@ final class PollTimer {
   }
 
   /**
-   * Notes a claim. If it has found jobs, more may have arrived elsewhere in the meantime.
+   * Notes a claim, and demands a poll if the claim has found or skipped jobs. If it has found some,
+   * more may have arrived elsewhere in the meantime.
    *
    * @param skippedJobs whether it started at a cursor, and so may have missed older jobs
    */

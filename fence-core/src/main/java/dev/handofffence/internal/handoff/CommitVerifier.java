@@ -57,8 +57,8 @@ public final class CommitVerifier {
   }
 
   /**
-   * Returns true if the claim has a handoff record, or if the lookup fails. The worker uses this
-   * check before it accepts an executor's success.
+   * Returns true if the claim has a handoff record, or if the query for that record fails. The
+   * worker uses this check before it accepts an executor's success.
    */
   boolean mayHaveCommitted(Claim claim) {
     try {

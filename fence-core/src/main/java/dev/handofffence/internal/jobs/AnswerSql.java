@@ -96,8 +96,8 @@ public final class AnswerSql {
   }
 
   /**
-   * Reads {@link Jobs#batches} without a lock, and returns the answers for those that match, by job
-   * ID.
+   * Reads the jobs of {@link Jobs#batches} without a lock. Returns the ledger's answer for each job
+   * that passes the filter, by job ID.
    */
   public static Map<UUID, Answer> answers(
       Connection connection, List<List<JobKey>> batches, Predicate<Job> filter)

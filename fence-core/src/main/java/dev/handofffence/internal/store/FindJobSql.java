@@ -180,7 +180,10 @@ public final class FindJobSql {
             .limit(inline(1)));
   }
 
-  /** Returns the first reported result of that job. It counts only while the effect is "yes". */
+  /**
+   * Returns the first reported result of the job in {@code work}, or null. It counts only while the
+   * effect is "yes".
+   */
   public static Field<byte[]> resultOfOutcome() {
     return field(
         select(OUTCOME.RESULT)
