@@ -276,8 +276,12 @@ sealed interface Fact {
   /** The provider's final rejection finished the job. */
   record Rejected(Instant at) implements Fact {}
 
-  /** A failover that may have lost commits was detected. */
-  record Failover(Instant at) implements Fact {}
+  /**
+   * A failover that may have lost commits was detected.
+   *
+   * @param acknowledgedAt null until an operator has acknowledged it
+   */
+  record Failover(Instant at, @Nullable Instant acknowledgedAt) implements Fact {}
 
   /** A pause that matches the job began, and has not ended. */
   record Paused(Instant at) implements Fact {}

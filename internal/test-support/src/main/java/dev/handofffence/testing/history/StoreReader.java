@@ -242,7 +242,10 @@ final class StoreReader {
     forEachRow(RECOVERIES, row -> add(row, recovered(row)));
     forEachRow(
         "SELECT * FROM durable.failover WHERE NOT sends_intact",
-        row -> facts.accept(null, new Fact.Failover(time(row, "detected_at"))));
+        row ->
+            facts.accept(
+                null,
+                new Fact.Failover(time(row, "detected_at"), timeOrNull(row, "acknowledged_at"))));
     forEachRow(PAUSES, row -> add(row, new Fact.Paused(time(row, "paused_at"))));
     forEachRow(USAGE, row -> add(row, usage(row)));
     forEachRow(RUNS, row -> add(row, run(row)));

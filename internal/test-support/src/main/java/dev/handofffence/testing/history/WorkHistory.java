@@ -261,16 +261,15 @@ record WorkHistory(UUID id, List<Fact> facts) {
         .anyMatch(cause -> cause.at().isAfter(from) && cause.at().isBefore(lost.at()));
   }
 
-  /**
-   * Returns whether the time is within one hour after a failover. One hour is the shortest replay
-   * period of any contract.
-   */
+  /** Returns whether a failover was unacknowledged, or less than an hour old, at that time. */
   boolean isInReplayPeriod(Instant time) {
     return all(Fact.Failover.class)
+        .filter(failover -> failover.at().isBefore(time))
         .anyMatch(
             failover ->
-                failover.at().isBefore(time)
-                    && time.isBefore(failover.at().plus(Duration.ofHours(1))));
+                failover.acknowledgedAt() == null
+                    || time.isBefore(failover.acknowledgedAt())
+                    || time.isBefore(failover.at().plus(Duration.ofHours(1))));
   }
 
   /**

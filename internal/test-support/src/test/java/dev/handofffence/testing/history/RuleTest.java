@@ -239,8 +239,8 @@ class RuleTest {
         succeeded("provider_keyed"));
     rule(
         Rule.REPEATED_ENQUEUE_IS_AMBIGUOUS,
-        ready("provider_keyed").and(new Fact.Failover(at(-3_599_999))),
-        ready("provider_keyed").and(new Fact.Failover(at(-3_600_000))));
+        ready("provider_keyed").and(new Fact.Failover(at(-3_599_999), at(-1))),
+        ready("provider_keyed").and(new Fact.Failover(at(-3_600_000), at(-1))));
     Fact pending = new Fact.Evidence(at(15), "accepted", 1, "ch_1");
     rule(
         Rule.EVIDENCE_REFUSES_HANDOFFS,
@@ -324,7 +324,7 @@ class RuleTest {
     Event loss = new Event(at(299), "failover", 0, null, null);
     Fact lookup = new Reconciliation(at(lookupMillis));
     return Rule.RECONCILER_WAITS.violations(
-        job.and(new Fact.Failover(at(100)), loss, suspended(300), lookup).history());
+        job.and(new Fact.Failover(at(100), null), loss, suspended(300), lookup).history());
   }
 
   @ParameterizedTest
@@ -485,7 +485,7 @@ class RuleTest {
 
   @Test
   void jobOfAReplayPeriod_mayAwaitItsReview() {
-    HistoryBuilder job = ready("manual_resolution").and(new Fact.Failover(at(-1)));
+    HistoryBuilder job = ready("manual_resolution").and(new Fact.Failover(at(-7_200_000), null));
 
     assertThat(violates(Rule.REPEATED_ENQUEUE_IS_AMBIGUOUS, job)).isTrue();
     assertThat(violates(Rule.REPEATED_ENQUEUE_IS_AMBIGUOUS, job.and(new Fact.AwaitsReview(at(0)))))
