@@ -14,7 +14,10 @@ final class Jackson3Naming extends DefaultAccessorNamingStrategy.Provider {
 
   @Serial private static final long serialVersionUID = 1L;
 
-  /** Without a validator, {@code geteMail()} and {@code get_id()} are getters, as in Jackson 2. */
+  /**
+   * Passes no validator for names, so that {@code geteMail()} and {@code get_id()} are getters, as
+   * in Jackson 2.
+   */
   Jackson3Naming() {
     super("set", "with", "get", "is", null);
   }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * What can be stored of a result. A payload is refused unless it is read back unchanged. A result
  * exists only after its effect, so it is kept if it can be read back at all.
  *
- * @param bytes null if the result is dropped
+ * @param bytes null if there is no result, or it is dropped
  * @param defect null if the result is stored as it is
  */
 @SuppressWarnings("ArrayRecordComponent") // The array is never modified or compared.

@@ -23,7 +23,8 @@ public record Reversal(Fact report, boolean hasSingleOrigin) {
   }
 
   /**
-   * A reversal never closes a loss, which can stand for several attempts. If one payment is
+   * Whether this reversal shows that a request has had no lasting effect, which closes the request.
+   * That is never so for a loss, because a loss can stand for several attempts. If one payment is
    * returned after a failover, another lost attempt may have made a second one.
    */
   boolean closes(Request request) {
@@ -50,12 +51,14 @@ public record Reversal(Fact report, boolean hasSingleOrigin) {
   }
 
   /**
-   * A success without a reference is voided if the reversal accounts for all of its origins. The
-   * job's one attempt has reported just "paid", and the bank later returns payment A. That attempt
-   * must have made A, so its success is void.
+   * Whether a success must be about the reversed operation. If the success has no reference, that
+   * is so when the reversal accounts for every request that can have caused it. The job's one
+   * attempt has reported just "paid", and the bank later returns payment A. That attempt must have
+   * made A, so its success is void.
    *
-   * <p>If the origin is a loss, this is a guess, because the lost attempts may have paid twice. The
-   * reversal does not {@linkplain #closes close} that loss, so "no" also needs a lookup.
+   * <p>If that request is a loss, this is a guess, because the lost attempts may have paid twice.
+   * The reversal does not {@linkplain #closes close} that loss, so the effect stays unknown until a
+   * lookup has ruled out the lost attempts.
    */
   private boolean mustBeSameOperation(Fact success, List<Request> origins) {
     return success.reference() == null

@@ -28,9 +28,10 @@ public record AppliedReport(Instant from, Instant to, int failoverNo) {
   }
 
   /**
-   * The database fails over again while the operator reads the preview of a release. That can lose
-   * the lines that were just recorded, even if no send was lost. The paid jobs would then look
-   * unpaid, so the report must be applied again.
+   * Whether there has been a failover since the report was applied. Suppose that the database fails
+   * over again while the operator reads the preview of a release. That can lose the lines that were
+   * just recorded, even if no send was lost. The paid jobs would then look unpaid, so the report
+   * must be applied again.
    */
   boolean mayHaveLostLines(int latestFailover) {
     return latestFailover != failoverNo;

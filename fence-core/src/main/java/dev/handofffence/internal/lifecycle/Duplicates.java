@@ -97,9 +97,9 @@ record Duplicates(Ledger ledger) {
   }
 
   /**
-   * Counts the selected operations, and compares them with those of them that were already known.
-   * Comparing the totals would not do. If a statement returns the duplicate B and lists a new
-   * duplicate C, there are two payments as before, but nobody has been told of C.
+   * Whether the selected operations are a duplicate, and include an effect that the earlier ledger
+   * did not select. Comparing the totals would not do. If a statement returns the duplicate B and
+   * lists a new duplicate C, there are two payments as before, but nobody has been told of C.
    */
   private boolean hasMore(Duplicates before, Function<Duplicates, List<Operation>> selection) {
     List<Operation> now = selection.apply(this);
@@ -143,12 +143,13 @@ record Duplicates(Ledger ledger) {
   }
 
   /**
-   * Whether the success can be that of another attempt. If the job's only call has timed out and a
-   * webhook reports a payment, it is that call's payment, and there is no second one.
+   * Whether the job's success can be that of another attempt than the open one. If the job's only
+   * call has timed out and a webhook reports a payment, it is that call's payment, and there is no
+   * second one.
    *
-   * <p>An attempt that the reconciler has ruled out is normally no rival. But suppose that its
-   * lookups have missed the second attempt too, and a payment is then reported. That shows that the
-   * lookups overlook payments, so the first attempt may have paid as well.
+   * <p>An attempt that the reconciler has ruled out is normally no rival. But suppose that the
+   * reconciler's lookups have missed the second attempt too, and a payment is then reported. That
+   * shows that the lookups overlook payments, so the first attempt may have paid as well.
    */
   private boolean hasRival(Request open) {
     boolean doubtsReconciler =

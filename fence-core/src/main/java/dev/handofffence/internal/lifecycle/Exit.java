@@ -31,7 +31,10 @@ public enum Exit {
   THROTTLED(Fact.Kind.NOT_SENT, Retry.WITHOUT_USING_AN_ATTEMPT),
   /** This worker cannot decode the payload or create the executor. */
   UNAVAILABLE(Fact.Kind.NOT_SENT, Retry.WITHOUT_USING_AN_ATTEMPT),
-  /** The time limit or the store has stopped a delayed send. Like a lost lease, this is a stall. */
+  /**
+   * The worker stalled before its call, and then did not send, because the send time limit had
+   * passed or the store no longer allowed it. The job is retried as after a lost lease.
+   */
   SEND_EXPIRED(Fact.Kind.NOT_SENT, Retry.AFTER_LOSS),
   /**
    * Like {@link #LEASE_LOST}, but the lease ended during the handoff, and the worker knows that
@@ -50,7 +53,10 @@ public enum Exit {
   /** Whether and when an exit leads to another attempt. */
   enum Retry {
     AFTER_FAILURE,
-    /** Like a failure, but a job's first 100 losses do not count as attempts. */
+    /**
+     * After a lost lease or an expired send. This is like a failure, except that a job's first 100
+     * of these do not count as attempts.
+     */
     AFTER_LOSS,
     WITHOUT_USING_AN_ATTEMPT,
     NEVER

@@ -28,8 +28,9 @@ public record LookupStart(Instant at, long revision, @Nullable String operation)
 
   /**
    * Whether a success that was refused as a finding still counts, like a webhook. A payment stays
-   * paid if the customer has canceled its job during the lookup. An accepted operation can also
-   * succeed while only an operator may rule out another request.
+   * paid if the customer has canceled its job during the lookup. The success of the operation that
+   * the reconciler was given also counts if the job needs an operator, for example because of
+   * another open request.
    */
   public boolean keepsSuccess(Problem refusal) {
     return JOB_CHANGED.contains(refusal)

@@ -45,9 +45,10 @@ public record ReportRule(
   }
 
   /**
-   * Nobody has dealt with Monday's failover, and there is another one on Thursday. Thursday's
-   * record says nothing about the payouts that Monday's failover has lost. An acknowledged failover
-   * can be years old, so only its own remaining jobs are refused.
+   * The report must cover the loss interval of every unacknowledged failover. Suppose that nobody
+   * has dealt with Monday's failover, and there is another one on Thursday. Thursday's record says
+   * nothing about the payouts that Monday's failover has lost. An acknowledged failover can be
+   * years old, so only its own remaining jobs are refused.
    */
   private void checkPeriod(FailoverView failover) {
     Instant from = failover.reportFrom().orElse(null);
@@ -63,8 +64,9 @@ public record ReportRule(
   }
 
   /**
-   * The bank's file ends last night, so it lacks the payouts that the store recorded just before
-   * the failover. It then also lacks the ones that the failover has lost.
+   * The report must list the successes that the store knows. Suppose that the bank's file ends last
+   * night, so it lacks the payouts that the store recorded just before the failover. It then also
+   * lacks the ones that the failover has lost.
    */
   private void checkPayments() {
     if (missingPayments > 0) {
@@ -73,8 +75,9 @@ public record ReportRule(
   }
 
   /**
-   * A bank's record has no provider keys, so the line of a lost payout finds no job. That job would
-   * look unpaid, and be sent again. The same goes for a payout that the bank has declined.
+   * Every operation of the report must have a job. Suppose that a bank's record has no provider
+   * keys, so the line of a lost payout finds no job. That job would look unpaid, and be sent again.
+   * The same goes for a payout that the bank has declined.
    */
   private void checkJobs() {
     if (operationsWithoutJob > 0) {
@@ -83,7 +86,8 @@ public record ReportRule(
   }
 
   /**
-   * Salaries are paid once a month, so the store knows no payment in the report's period. The empty
+   * A contract whose jobs would be released must have an operation in the report. Suppose that
+   * salaries are paid once a month, so the store knows no payment in the report's period. The empty
    * record of another account would then lack nothing, and release every salary that was lost.
    */
   private void checkContracts() {

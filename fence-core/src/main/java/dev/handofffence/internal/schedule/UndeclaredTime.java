@@ -15,6 +15,7 @@ import java.util.stream.Stream;
  * outage, it means that the schedule was switched off.
  */
 record UndeclaredTime(Instant from, Instant until) {
+  /** An empty range, which contains no run. */
   static final UndeclaredTime NONE = new UndeclaredTime(Instant.MAX, Instant.MIN);
 
   /**

@@ -20,7 +20,7 @@ final class RowDecoder {
   private final List<String> names;
   private final List<ColumnDecoder> decoders;
 
-  /** The answers of {@link #indexOf} so far. The map is replaced, never modified. */
+  /** The results of {@link #indexOf} so far. The map is replaced, never modified. */
   private volatile IdentityHashMap<Field<?>, Integer> indexes = new IdentityHashMap<>();
 
   RowDecoder(List<? extends Field<?>> fields) {

@@ -152,7 +152,11 @@ final class Retention {
           : Cursor.startOf(Phase.COMMANDS);
     }
 
-    /** Returns the position after a batch whose last job is given, unless it ended the contract. */
+    /**
+     * Returns the position after a batch.
+     *
+     * @param lastId the batch's last job; null if the contract has no more jobs
+     */
     private Cursor advance(Cursor cursor, @Nullable UUID lastId) {
       return lastId == null
           ? contractAfter(cursor.contract(), cursor.phase())

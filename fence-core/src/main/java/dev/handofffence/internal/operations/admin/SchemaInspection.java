@@ -34,8 +34,8 @@ record SchemaInspection(
     Optional<StoreRecord> store, Optional<Problem> problem, List<String> details) {
 
   /**
-   * The tables and views that only the schema's own functions and views refer to. A newer schema
-   * can replace those, and then no longer needs these.
+   * The tables and views that only the schema's own functions and views refer to. No Java code
+   * needs them, so they may be missing from a newer schema.
    */
   static final Set<String> USED_INDIRECTLY =
       Set.of(

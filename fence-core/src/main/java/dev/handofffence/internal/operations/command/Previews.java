@@ -28,8 +28,11 @@ public final class Previews {
   private final Map<String, Long> counts = new HashMap<>();
   private final Map<Consequence, Long> consequences = new EnumMap<>(Consequence.class);
   private final List<UUID> providerKeys = new ArrayList<>();
+
+  /** How many of the jobs would be sent although an earlier attempt may have sent a request. */
   private long sentAgain;
-  private boolean hasReconciler;
+
+  private boolean hasPlannedLookup;
   private boolean hasUnidentifiedSuccess;
 
   /** What a command would do to a job. */
@@ -56,7 +59,7 @@ public final class Previews {
         consequences.merge(entry.consequence, 1L, Long::sum);
         providerKeys.add(row.get(WORK_STATE.PROVIDER_KEY));
         sentAgain += entry.consequence.isSent() && entry.job.mayHaveSent() ? 1 : 0;
-        hasReconciler |= row.get(WORK_STATE.NEXT_LOOKUP_AT) != null;
+        hasPlannedLookup |= row.get(WORK_STATE.NEXT_LOOKUP_AT) != null;
       }
     }
   }
@@ -66,12 +69,19 @@ public final class Previews {
     counts.merge(label, 1L, Long::sum);
   }
 
+  /** Notes that a job would get a success with neither a reference nor a result. */
   void addUnidentifiedSuccess() {
     hasUnidentifiedSuccess = true;
   }
 
   public Preview build() {
     return Preview.of(
-        jobs, counts, consequences, sentAgain, providerKeys, hasReconciler, hasUnidentifiedSuccess);
+        jobs,
+        counts,
+        consequences,
+        sentAgain,
+        providerKeys,
+        hasPlannedLookup,
+        hasUnidentifiedSuccess);
   }
 }

@@ -91,7 +91,10 @@ public final class FailoverSql {
               .eq(inline(Effect.unknown))
               .or(DISPATCH.FAILOVER_NO.ne(ServerSql.FAILOVER_NO)));
 
-  /** The same for finished jobs. The others have no stored loss, and need no review. */
+  /**
+   * A query for {@link JobPages} that selects the finished jobs whose stored effect is unknown,
+   * unless they are purged. A finished job with a known effect has no open loss to withdraw.
+   */
   static final Statement FINISHED_IN_DOUBT =
       jobPage(WORK, WORK.EFFECT.eq(inline(Effect.unknown)).and(isTrue(WORK.PAYLOAD.isNotNull())));
 

@@ -40,7 +40,9 @@ public final class DescriptionSql {
   private static final ArrayTable<WorkView> LISTED =
       new ArrayTable<>(List.of(LISTED_SCOPE, LISTED_ID));
 
-  /** A subquery makes one lookup per job, whereas a join could scan a whole scope. */
+  /**
+   * A subquery reads one row per job through the index, whereas a join could scan a whole scope.
+   */
   private static final Field<byte[]> DESCRIPTION =
       field(
               select(WORK.DESCRIPTION)

@@ -217,6 +217,7 @@ final class HistoryExportSql {
                 .from(PERMIT)
                 .where(ScopedSql.isSameJob(PERMIT, history))
                 .and(PERMIT.LEASE_GENERATION.eq(history.LEASE_GENERATION)));
+    // Step 2 of the history is the end of an attempt, whose reference is in its permit.
     Field<String> reference =
         when(isReport, history.REASON).when(history.STEP.eq(inline(2)), ofAttempt);
     Condition hasEvent =

@@ -191,12 +191,20 @@ public final class WorkViewSql {
         .where(isJob(WORK_STATE, scopeKey, workId));
   }
 
-  /** Converts rows that have the {@link #COLUMNS}, in order, with the current answers. */
+  /**
+   * Converts rows that have the {@link #COLUMNS}, in order. If a row's effect may be out of date,
+   * it is derived from the job's facts instead.
+   */
   public static List<WorkView> views(OperatorContext context, List<Row> rows) {
     Map<UUID, Answer> answers = context.answers(rows);
     return rows.stream().map(row -> view(row, answers.get(row.get(WORK_STATE.WORK_ID)))).toList();
   }
 
+  /**
+   * Converts one row.
+   *
+   * @param answer the effect and related values that replace those of the row; null to keep them
+   */
   static WorkView view(Row row, @Nullable Answer answer) {
     WorkState state = WorkReader.state(row.get(WORK_STATE.STATE));
     boolean hasDueTime =

@@ -101,7 +101,8 @@ final class ScheduleAdminSql {
 
   /**
    * Pauses a schedule. The row remembers only one pause. If no worker has skipped the runs of the
-   * previous pause yet, the new one keeps its start, so that they are still skipped.
+   * previous pause yet, the new pause keeps the start of the previous one, so that those runs are
+   * still skipped.
    */
   static final Script PAUSE =
       setPaused(

@@ -51,7 +51,10 @@ final class ReportRelease {
             recording.settlement().from(), recording.settlement().to(), recording.failoverNo());
   }
 
-  /** Until a report's lines are in this store, the jobs that it lists look unpaid as well. */
+  /**
+   * Refuses the result of a dry run or of another store. Until a report's lines are in this store,
+   * the jobs that it lists look unpaid too, and would be released.
+   */
   private static Recording recordingOf(SettlementResult report, UUID storeId) {
     if (report instanceof Views.SettlementResult own
         && own.recording().filter(each -> each.storeId().equals(storeId)).isPresent()) {
