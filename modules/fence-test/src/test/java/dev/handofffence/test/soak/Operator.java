@@ -88,8 +88,8 @@ final class Operator {
     shop.journal.count("retries");
     order.hadOperator = true;
     shop.journal.require(
-        (!job.isRejected() || filter.includesRejected())
-            && (!order.isCanceled() || filter.includesCanceled()),
+        (!job.isRejected() || filter.hasRejectedOption())
+            && (!order.isCanceled() || filter.hasCanceledOption()),
         order,
         "a rejected or canceled job was retried without consent");
     order.tell(told -> told.withCanceled(false));
