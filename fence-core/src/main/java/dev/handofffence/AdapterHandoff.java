@@ -3,7 +3,11 @@ package dev.handofffence;
 import dev.handofffence.internal.validation.LostResponses;
 import java.util.function.Function;
 
-/** The handoff that a {@link ProviderAdapter} gets. It marks mappings as those of an adapter. */
+/**
+ * The handoff that a {@link ProviderAdapter} gets. It marks the adapter's exception mappings,
+ * because those may report no effect after a lost connection, whereas the application's may not
+ * (see {@link Handoff#ifThrown}).
+ */
 record AdapterHandoff<R>(Handoff<R> handoff) implements Handoff<R> {
 
   @Override

@@ -5,7 +5,10 @@ import dev.handofffence.internal.validation.Arguments;
 import java.time.Duration;
 import java.util.Objects;
 
-/** The implementation of {@link Provider}. */
+/**
+ * The implementation of {@link Provider}. A {@code failureThreshold} of 0 means that no circuit
+ * breaker is declared.
+ */
 record DefaultProvider(
     String name,
     Limit limit,

@@ -5,8 +5,9 @@ import org.jooq.Configuration;
 
 /**
  * Decides, in a transaction that you manage, whether an attempt may still cause its effect. The
- * fence checks the claim, lease, permit, scope and epoch. It then runs your authorization callback
- * while still holding the locks that it acquired for these checks.
+ * fence checks that the attempt still owns the job and may send, that the scope is not disabled,
+ * and that the epoch is still active. It then runs your authorization callback while still holding
+ * the locks that it acquired for these checks.
  *
  * <p>Prefer {@link WorkDefinition#in}, which runs this fence in your transaction and handles its
  * result. If you call {@code execute} yourself, roll back unless the handoff is prepared, check the

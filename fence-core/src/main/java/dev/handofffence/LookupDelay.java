@@ -6,7 +6,7 @@ import java.util.Optional;
 
 /**
  * How long a request can take to become visible to a {@link WorkReconciler} after its sender has
- * given up (protocol section 7). No negative answer closes an unanswered request before then.
+ * given up (protocol section 7). Until then, no lookup can rule out a request that got no response.
  * Immutable.
  *
  * <p>The value in the reconciler's worker decides, so it also affects jobs that are already
@@ -30,7 +30,7 @@ public sealed interface LookupDelay permits DeclaredLookupDelay {
 
   /**
    * Declares that no bound is known. A lookup that finds nothing, or only a rejection, then never
-   * closes a request that got no answer. The job stays suspended with an unknown effect until a
+   * rules out a request that got no answer. The job stays suspended with an unknown effect until a
    * success is found, the reconciler answers {@link Evidence#ruledOut} or an operator resolves it.
    *
    * @return the delay

@@ -13,10 +13,10 @@ import org.jooq.DSLContext;
  * wait for a batch to fill. Calls run concurrently, so lock rows in a consistent order.
  *
  * <p>If a call with several jobs fails or waits 100 ms for a lock, it is rolled back, and each half
- * of its jobs gets a new call. If it exceeds the worker's {@code stallThreshold} setting, each job
- * gets a call of its own. <b>A job can therefore be passed again because another one failed.</b>
- * Only the failure of a call with one job is recorded. That job is then retried alone, as described
- * for {@link WorkCompletionHandler}.
+ * of its jobs gets a new call. If such a call exceeds the worker's {@code stallThreshold} setting,
+ * each job gets a call of its own. <b>A job can therefore be passed again because another one
+ * failed.</b> Only the failure of a call with one job is recorded. That job is then retried alone,
+ * as described for {@link WorkCompletionHandler}.
  *
  * <p>In Spring, an {@code afterCommit} hook that throws also skips the remaining hooks of the
  * call's other jobs.

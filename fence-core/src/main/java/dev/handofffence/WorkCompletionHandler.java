@@ -28,7 +28,8 @@ import org.jooq.DSLContext;
  * }</pre>
  *
  * <p>Throw if the row is missing, as {@code fetchSingle} does, so that no outcome goes unrecorded.
- * To delete such a row, only mark it until its jobs are purged.
+ * A callback can run again until its job is purged, so until then, mark such a row as deleted
+ * instead of deleting it.
  *
  * @param <P> the payload type
  * @param <R> the result type
@@ -39,8 +40,9 @@ public interface WorkCompletionHandler<P, R> {
   /**
    * Handles a finished job. It is called again if later evidence changes the job's {@linkplain
    * Work#effect effect}, and if an operator retries the job and it finishes again. A call with the
-   * effect {@link Effect#YES} commits at most once per job, so an operator who confirms a disputed
-   * success must also correct your tables.
+   * effect {@link Effect#YES} commits at most once per job. If a success is disputed after that
+   * call, and an operator then confirms it, there is no further call, so the operator must also
+   * correct your tables.
    *
    * @param tx the transaction to write in; do not commit or roll it back. On another thread, or
    *     after this method has returned, its statements throw {@link Problem#TRANSACTION_REQUIRED}.

@@ -4,7 +4,7 @@ package dev.handofffence;
 public enum WorkState {
   /** Waiting for the first attempt or a retry. */
   READY,
-  /** Claimed by a worker, which holds a lease and a permit for one effect. */
+  /** Claimed by a worker, which holds a lease and may cause one effect. */
   LEASED,
   /** Accepted by the provider and waiting for {@link WorkQueue#reportOutcome}. Holds no lease. */
   PENDING,

@@ -21,7 +21,10 @@ public interface OutcomeView {
   /** {@return who reported it} */
   Source source();
 
-  /** {@return the lease generation of the attempt that reported it; zero for other sources} */
+  /**
+   * {@return the {@linkplain PermitView#leaseGeneration lease generation} of the attempt that
+   * reported it; zero for other sources}
+   */
   int leaseGeneration();
 
   /** {@return the provider's ID of the operation, if the report names one} */

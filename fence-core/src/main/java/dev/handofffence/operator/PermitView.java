@@ -5,7 +5,8 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * A permit: the record that an attempt may call the provider. Times use the database clock.
+ * The record of one attempt. It is called a permit, because it is written when a worker claims the
+ * job, and allows that attempt to call the provider. Times use the database clock.
  *
  * <p>Immutable, and compared by value.
  */
@@ -17,7 +18,10 @@ public interface PermitView {
    */
   int attempt();
 
-  /** {@return the lease generation of the attempt} */
+  /**
+   * {@return the lease generation of the attempt} This number increases with each claim of the job.
+   * Errors, outcomes and history entries refer to their attempt by it.
+   */
   int leaseGeneration();
 
   /** {@return what is known about the effect} */

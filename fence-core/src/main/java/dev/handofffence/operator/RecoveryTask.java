@@ -31,7 +31,10 @@ public interface RecoveryTask {
   enum Kind {
     /** Suspended jobs wait for a {@linkplain SettlementAdmin#release release}. */
     UNRELEASED_JOBS,
-    /** Finished jobs have an unknown effect, for example because a lost retry may have paid. */
+    /**
+     * Finished jobs have an unknown effect. For example, an operator may have retried a failed job,
+     * and the failover may have lost both that retry and its payment.
+     */
     FINISHED_JOBS,
     /** Pauses keep attempts and lookups from running. */
     PAUSES,

@@ -30,8 +30,8 @@ public interface SettlementResult {
   List<Job> missing();
 
   /**
-   * {@return the other listed jobs whose facts contradict each other, such as a failed job that was
-   * charged, a success that was also rejected, or an outcome that an operator has overruled}
+   * {@return the other listed jobs whose reports contradict each other, such as a failed job that
+   * was charged, a success that was also rejected, or an outcome that an operator has overruled}
    */
   List<Job> contradicted();
 

@@ -19,9 +19,9 @@ public interface WorkError {
   ErrorSource source();
 
   /**
-   * {@return identifies the failed call} For an attempt, this is its lease generation. Calls of a
-   * completion callback or reconciler are numbered from 1. It is 0 for a result that did not come
-   * from an attempt.
+   * {@return identifies the failed call} For an attempt, this is its {@linkplain
+   * PermitView#leaseGeneration lease generation}. Calls of a completion callback or reconciler are
+   * numbered from 1. It is 0 for a result that did not come from an attempt.
    */
   int number();
 

@@ -19,7 +19,10 @@ public interface WorkHistoryEntry {
   /** {@return the event type, such as {@code claimed}} */
   String event();
 
-  /** {@return the lease generation at that time; zero before the first claim} */
+  /**
+   * {@return the {@linkplain PermitView#leaseGeneration lease generation} at that time; zero before
+   * the first claim}
+   */
   int leaseGeneration();
 
   /**

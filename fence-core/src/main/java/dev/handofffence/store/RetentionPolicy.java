@@ -62,7 +62,7 @@ public sealed interface RetentionPolicy permits DefaultRetentionPolicy {
 
   /**
    * {@return how long a job's key is kept after the job finishes; at least seven days, and longer
-   * than {@code work}}
+   * than {@link #work()}}
    */
   Duration keys();
 

@@ -11,7 +11,10 @@ final class DirectDataSource extends PGSimpleDataSource {
 
   private boolean switchesRole;
 
-  /** Asks for the role in the startup options, which a pooler may refuse or drop. */
+  /**
+   * Makes new sessions switch to a role. The role is requested in the connection's startup options,
+   * which a pooler may refuse or drop, so the caller must verify the switch.
+   */
   void actAs(String role) {
     // The server splits the options at whitespace, unless a backslash precedes it.
     String escaped = role.replaceAll("[\\s\\\\]", "\\\\$0");

@@ -28,11 +28,16 @@ record ReleaseByReport(
           Problem.OPERATIONS_WITHOUT_JOB,
           Problem.CONTRACT_NOT_IN_REPORT);
 
-  /** An attempt, a lookup or a webhook decides these jobs, so they are shown as waiting. */
+  /**
+   * The refusals that need no operator, because an attempt, a lookup or a webhook will decide the
+   * job. They are not reported as refusals.
+   */
   private static final Set<Problem> NEED_NO_RELEASE =
       Set.of(Problem.RECOVERING, Problem.OUTCOME_PENDING);
 
-  /** Returns the exit code. */
+  /**
+   * Asks for confirmation, releases the jobs, prints what still waits, and returns the exit code.
+   */
   int run(SettlementResult report) {
     try {
       if (!confirmation.skipsPrompt && !confirm(report)) {
@@ -72,7 +77,10 @@ record ReleaseByReport(
     return confirmation.confirm(command, Confirmation.question(preview));
   }
 
-  /** Returns whether a job was refused that needs an operator. */
+  /**
+   * Reports the numbers of released and refused jobs, and returns whether a refused job needs an
+   * operator.
+   */
   private boolean print(CommandResult result) {
     Map<Problem, Long> refused = new EnumMap<>(Problem.class);
     refused.putAll(result.refused());

@@ -16,7 +16,10 @@ final class WorkListCommand extends StoreCommand {
 
   private static final int MAX_WIDTH = 120;
 
-  /** The first three identify a job. No value is shortened, so that it can be copied. */
+  /**
+   * The columns that the default table always has. The first three identify a job. No value is
+   * shortened, so that it can be copied.
+   */
   private static final List<String> ALWAYS =
       List.of("key", "scope", "contract", "state", "effect", "code");
 

@@ -111,7 +111,8 @@ public final class MigratedDatabase extends PostgresDatabase {
 
   @Override
   protected List<SchemaDefinition> getSchemata0() throws SQLException {
-    // If no input schema is configured, jOOQ calls this method to fill the list, which is empty.
+    // If no input schema is configured, jOOQ calls this method to determine the input schemas.
+    // During that call, getInputSchemata() is still empty, so all internal schemas are left out.
     List<String> requested = getInputSchemata();
     List<SchemaDefinition> schemas = super.getSchemata0();
     schemas.removeIf(
@@ -121,9 +122,9 @@ public final class MigratedDatabase extends PostgresDatabase {
   }
 
   /**
-   * Also refuses a missing input schema, for which jOOQ would only log a warning. jOOQ calls this
-   * method after it has configured the schemas. A failure while it reads them would be reported as
-   * a possible bug in jOOQ.
+   * Also refuses a missing input schema, for which jOOQ would only log a warning. The check is here
+   * because jOOQ calls this method after it has configured the schemas, but before it reads them.
+   * jOOQ would report an exception during that read as a possible bug of its own.
    */
   @Override
   public void setConfiguredSyntheticObjects(@Nullable SyntheticObjectsType objects) {

@@ -69,7 +69,7 @@ final class AvailableActions {
       obstacles.put(action, pointless.get());
     } else if (action == Action.CANCEL && !work.state().isTerminal()) {
       // Canceling an unfinished job needs no dry run. It is never refused, and ends the job unless
-      // that may have had its effect.
+      // the job may have had its effect.
       choices.put(action, work.effect() == Effect.NO ? Consequence.ENDED : Consequence.NOT_SENT);
     } else {
       examine(action, dryRunFor(action));
@@ -96,8 +96,8 @@ final class AvailableActions {
   /**
    * Returns an action's dry run. The three findings (applied, rejected and ruled out) are normally
    * refused for the same reasons, so they share the dry run of RULED_OUT, the only one whose
-   * description depends on the result. If that must wait for an operation or a running worker, the
-   * other two need not, and get a dry run of their own.
+   * description depends on the result. The exception is a job with an open operation: it cannot be
+   * ruled out, but the other two findings are allowed. They then share the dry run of REJECTED.
    */
   private CommandResult dryRunFor(Action action) {
     if (action != Action.APPLIED && action != Action.REJECTED) {

@@ -11,13 +11,19 @@ import java.util.stream.Collectors;
  */
 record ConfirmationPage(PageContext context, Submission submission) {
 
-  /** Present only in a confirmation. It says whether the user has to accept a warning. */
+  /**
+   * The field that only the preview's own form has, which confirms the action. Its value says
+   * whether the user has to accept a warning.
+   */
   private static final String CONFIRM = "confirm";
 
   private static final String DANGEROUS = "dangerous";
   private static final String UNDERSTOOD = "understood";
 
-  /** The token's own fields, and those that the user fills in on this page. */
+  /**
+   * The fields that the CSRF token's subject leaves out: the token's own, and those that the user
+   * fills in on this page.
+   */
   private static final Set<String> UNSIGNED =
       Set.of("commandId", "issued", "token", "reason", UNDERSTOOD);
 

@@ -168,6 +168,10 @@ record ConflictGroups(PageContext context) implements Submission {
     return ConsoleResponse.redirect(context.path("/attention"));
   }
 
+  /**
+   * Returns the open conflicts of the submitted group that were recorded up to a time, newest
+   * first.
+   */
   private List<Entry> submitted(Instant until) {
     return Stream.concat(
             context.operator().conflicts().stream().map(this::entry),

@@ -51,7 +51,10 @@ record DefaultConsoleRequest(
         .filter(s -> !s.isEmpty());
   }
 
-  /** Also removes the no-break and zero-width spaces that are pasted with an ID from a web page. */
+  /**
+   * Removes surrounding whitespace, including the no-break and zero-width spaces that are pasted
+   * with an ID from a web page.
+   */
   private static String strip(String value) {
     int start = 0;
     int end = value.length();

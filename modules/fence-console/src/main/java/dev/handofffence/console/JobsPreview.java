@@ -38,7 +38,10 @@ record JobsPreview(PageContext context, CommandResult dryRun) {
         BulkActionPage.refused(dryRun));
   }
 
-  /** If all jobs are simply sent, the warning and the button already say so. */
+  /**
+   * Renders the number of jobs for each consequence. Renders nothing if all jobs are simply sent,
+   * because the warning and the button already say so.
+   */
   private List<Html> consequences() {
     Map<Consequence, Long> groups = dryRun.preview().consequences();
     return groups.size() == 1 && groups.containsKey(Consequence.SENT)

@@ -51,9 +51,10 @@ final class JobsTable {
   }
 
   /**
-   * Shows one explanation above the table for a group of rows, which refer to it by their status
-   * and code. Two statuses say too little without a code: a doubtful success would look like a
-   * confirmed one, and all jobs that need a decision alike. Those stay explained in their rows.
+   * Moves the explanation of a group of rows above the table if all of them have the same one. The
+   * rows then show only their status and code. Succeeded jobs and those that need a decision keep
+   * the explanation in their rows if they have no code. Without it, a success that no longer stands
+   * would look like a confirmed one, and the row would not say which decision is needed.
    */
   private void shareExplanation(Cause cause, List<WorkView> group) {
     long texts = group.stream().map(work -> explain(work).text()).distinct().count();
@@ -129,7 +130,10 @@ final class JobsTable {
         "{}{}{}{}", Labels.outcomeCode(work), why(work), Labels.attemptError(work), notableLookup);
   }
 
-  /** Explains a job's status. Of a shared explanation, only the job's own time remains. */
+  /**
+   * Explains a job's status. If the explanation appears above the table, the row shows only the
+   * time of the job's next step.
+   */
   private Html why(WorkView work) {
     if (!sharedCauses.contains(new Cause(work))) {
       return Html.of("<span class=\"why\">{}</span>", Labels.situation(work, flowWait(work)));

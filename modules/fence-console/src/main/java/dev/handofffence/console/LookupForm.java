@@ -89,7 +89,9 @@ record LookupForm(PageContext context) implements Submission {
     return SearchCriteria.of(context.request());
   }
 
-  /** A search for one job redirects to its page. */
+  /**
+   * Returns the path of the submitted search. If it names one job, it redirects to that job's page.
+   */
   private String jobsPath() {
     return "/work?" + criteria().query();
   }

@@ -63,7 +63,7 @@ final class OverviewAlerts {
       return;
     }
     long hidden = groups.stream().skip(MAX_SHOWN).mapToLong(WorkCount::count).sum();
-    // The search by status is faster, if it finds all the jobs.
+    // A search by status is faster than one by attention, so link to it if it finds all these jobs.
     String path =
         groups.stream().allMatch(group -> group.status() == DisplayStatus.NEEDS_DECISION)
             ? OverviewPage.jobs(contract, DisplayStatus.NEEDS_DECISION)
@@ -168,7 +168,10 @@ final class OverviewAlerts {
     addUrgent("Attempts of " + name + " keep failing", sentences, link);
   }
 
-  /** An outage already explains why the jobs of its contract are late. */
+  /**
+   * Adds an alert for the most overdue job. Contracts whose attempts keep failing are left out,
+   * because their own alert already explains the delay.
+   */
   private void addOverdueJobs() {
     statistics.unfinished().stream()
         .filter(count -> Urgency.isOverdue(count) && !urgency.isFailing(count.contract()))

@@ -353,7 +353,10 @@ final class ProvidersPage implements Submission {
     };
   }
 
-  /** Counts the target's queued and retrying jobs. There is no such count for one scope. */
+  /**
+   * Renders the number of the target's queued and retrying jobs. Renders nothing for a target with
+   * a scope, because jobs are not counted by scope.
+   */
   private Html waitingJobs() {
     FlowTarget target = target();
     if (target.scope().isPresent()) {

@@ -17,7 +17,11 @@ final class SchedulesPage implements Submission {
   private static final String PATH = "/schedules";
   private static final int MAX_ROWS = 100;
   private static final int MAX_SEARCH = 1_000;
+
+  /** The form field with the calendar period that the preview of "Run now" has shown. */
   private static final String PERIOD = "period";
+
+  /** The value of {@link #PERIOD} for a schedule that has no calendar periods. */
   private static final String NO_PERIOD = "none";
 
   private final PageContext context;

@@ -86,6 +86,7 @@ final class SearchPage {
         context.link("/work?state=succeeded&effect=no", "the successes that no longer stand"));
   }
 
+  /** Returns the position at which the search continues, or null to start with the newest job. */
   private @Nullable UUID cursor() {
     try {
       return context.request().parameter(CURSOR_PARAMETER).map(UUID::fromString).orElse(null);

@@ -14,8 +14,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Decides what is red, apart from the jobs that need attention. These are the conditions for which
- * the shipped {@code prometheus-alerts.yml} pages, without its waiting times. Change both together.
+ * Decides which problems the console shows in red, apart from the jobs that need attention. These
+ * are the conditions under which the shipped {@code prometheus-alerts.yml} pages an operator,
+ * without its waiting times. Change both files together.
  */
 record Urgency(WorkStatistics statistics, List<ProviderView> providers) {
 
@@ -23,7 +24,10 @@ record Urgency(WorkStatistics statistics, List<ProviderView> providers) {
   static final double OUTAGE_ERROR_RATE = 0.2;
   static final Duration MAX_LAG = Duration.ofMinutes(5);
 
-  /** The alert's error rate ends two minutes after the last attempt, and counts for five more. */
+  /**
+   * How long after a contract's last attempt the alert rules still use its error rate. They compute
+   * the rate for two more minutes, and keep the last value for another five.
+   */
   private static final Duration MAX_SILENCE = Duration.ofMinutes(7);
 
   static Urgency of(PageContext context) {
@@ -32,7 +36,10 @@ record Urgency(WorkStatistics statistics, List<ProviderView> providers) {
         context.operator().flow().providers());
   }
 
-  /** The condition of {@code FenceAttemptsFailing}. An unknown error rate excuses nothing. */
+  /**
+   * The condition of {@code FenceAttemptsFailing}. A busy contract always has some recovering jobs,
+   * so they count only if the error rate is high or unknown.
+   */
   boolean isFailing(String contract) {
     return openCircuit(contract).isPresent()
         || (jobs(recovering(contract)) > MAX_RECOVERING_JOBS
@@ -41,8 +48,8 @@ record Urgency(WorkStatistics statistics, List<ProviderView> providers) {
   }
 
   /**
-   * An attempt that kills its process is never counted. In a crash loop, the error rate is
-   * therefore still that of the last healthy attempts.
+   * Whether many jobs have lost their leases, and no attempt has ended for a while. The error rate
+   * does not reveal such a crash loop, because an attempt that kills its process is never counted.
    */
   private boolean isCrashing(String contract) {
     List<WorkCount> lostLeases =

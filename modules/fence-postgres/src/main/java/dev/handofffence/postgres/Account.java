@@ -31,7 +31,10 @@ record Account(List<String> prefix) {
     return isRoot() ? unprivileged(SWITCHES) : new Account(List.of());
   }
 
-  /** The property {@code user.name} would not do, because user ID 0 can have any name. */
+  /**
+   * Whether the JVM runs as root. The property {@code user.name} would not do, because user ID 0
+   * can have any name.
+   */
   static boolean isRoot() throws IOException {
     return Directories.IS_POSIX && Commands.run(new ProcessBuilder("id", "-u")).equals("0");
   }

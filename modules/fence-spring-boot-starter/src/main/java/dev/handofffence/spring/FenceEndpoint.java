@@ -18,7 +18,8 @@ import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 /**
  * The Actuator endpoint that lists the active workers and counts overdue, retrying and suspended
  * jobs. A group of ready jobs is overdue if its oldest has been due for longer than {@link
- * #OVERDUE_AFTER}. Its size is called {@code due}, because the others may be new.
+ * #OVERDUE_AFTER}. The group's size is reported as {@code due}, because its other jobs may have
+ * become due only just now.
  */
 @Endpoint(id = "fence")
 final class FenceEndpoint {

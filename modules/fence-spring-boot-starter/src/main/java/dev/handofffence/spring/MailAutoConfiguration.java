@@ -71,7 +71,10 @@ class MailAutoConfiguration {
         .anyMatch(method -> SENDING_METHODS.contains(method.getName()));
   }
 
-  /** The proxy of a scoped bean has an advisor too, but it only adds an interface. */
+  /**
+   * Whether an aspect intercepts the sender's methods. The proxy of a scoped bean has an advisor
+   * too, but that one only adds an interface, and does not count.
+   */
   private static boolean hasAspect(JavaMailSenderImpl mail) {
     return mail instanceof Advised proxy
         && Stream.of(proxy.getAdvisors()).anyMatch(PointcutAdvisor.class::isInstance);

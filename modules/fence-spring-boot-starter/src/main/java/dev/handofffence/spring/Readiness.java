@@ -8,15 +8,19 @@ import org.springframework.boot.availability.ReadinessState;
 import org.springframework.context.ApplicationListener;
 
 /**
- * Delays irreversible work until the application first accepts traffic. Until then, its runners may
- * still be loading what jobs need, or may fail the startup. Thread-safe.
+ * Delays irreversible work until the application first accepts traffic. Until then, its {@code
+ * ApplicationRunner} beans may still be loading what jobs need, or may fail the startup.
+ * Thread-safe.
  */
 final class Readiness implements ApplicationListener<AvailabilityChangeEvent<ReadinessState>> {
 
   private final List<Runnable> waiting = new ArrayList<>();
   private boolean isReady;
 
-  /** A context that {@code SpringApplication} has not started never announces its readiness. */
+  /**
+   * A context that {@code SpringApplication} has not started never announces its readiness, so it
+   * counts as ready at once. Such a context lacks the bean with the application's arguments.
+   */
   Readiness(HierarchicalBeanFactory beans) {
     this.isReady = !beans.containsLocalBean("springApplicationArguments");
   }

@@ -14,7 +14,10 @@ final class SchemaDeploymentDetector extends AbstractBeansOfTypeDatabaseInitiali
     return Set.of(SchemaDeployment.class);
   }
 
-  /** Initializers run in the order of their detectors, and the class path would decide a tie. */
+  /**
+   * Puts the deployment before the application's migrations. Initializers run in the order of their
+   * detectors, and the class path would decide a tie.
+   */
   @Override
   public int getOrder() {
     return HIGHEST_PRECEDENCE;

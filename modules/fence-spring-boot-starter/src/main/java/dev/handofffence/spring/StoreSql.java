@@ -17,7 +17,10 @@ import org.jooq.impl.DSL;
 /** Reads what a deployment must know beforehand. The schema may be missing, or of any version. */
 final class StoreSql {
 
-  /** Each restricted role has a privilege on its task's column of {@code durable.service_role}. */
+  /**
+   * The view {@code durable.service_role} has a column for each task, such as {@code operator}. The
+   * role that has a privilege on a column performs that task.
+   */
   private static final String ROLES =
       """
       select a.attname::text, min(pg_get_userbyid(g.grantee)::text)

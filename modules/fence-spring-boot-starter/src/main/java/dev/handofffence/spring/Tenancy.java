@@ -38,8 +38,8 @@ final class Tenancy {
   /** Throws if the starter's worker would run jobs without their tenant. */
   void requireBindable() {
     boolean isMultiTenant = declared().isPresent() || reasonToBind().isPresent();
-    // ApplicationJooq exists only together with the starter's queue, so without it, the application
-    // has its own.
+    // The ApplicationJooq bean exists only together with the starter's queue. If it is missing, the
+    // application has its own WorkQueue bean.
     if (isMultiTenant && beans.getBeanProvider(ApplicationJooq.class).getIfAvailable() == null) {
       throw new SetupException(
           "The application has tenants and its own WorkQueue bean, to which the starter cannot"
@@ -74,7 +74,10 @@ final class Tenancy {
         : Optional.empty();
   }
 
-  /** Returns the schedules to declare. They belong to the default scope, so only its store may. */
+  /**
+   * Returns the schedules to declare. They belong to the default scope, so the result is empty
+   * unless this process runs the store of that scope.
+   */
   Schedule[] ofLocalStore(Schedule[] schedules) {
     if (routing == null || schedules.length == 0) {
       return schedules;

@@ -16,8 +16,8 @@ sealed interface ChangeRequest extends Request {
   String paymentIntent();
 
   /**
-   * Stripe's error names the PaymentIntent even if someone else has changed it, so it counts only
-   * if this request did.
+   * Stripe's error names the PaymentIntent even if someone else has changed it, so the
+   * PaymentIntent is returned only if this request has changed it.
    */
   @Override
   default Optional<Operation> operationIn(StripeError error, UUID providerKey) {

@@ -9,8 +9,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The attempts to pay one PaymentIntent. Its status alone does not tell how it got there, and
- * events arrive in any order.
+ * Lists the charges of one PaymentIntent, which are the attempts to pay it. They show what its
+ * status does not, such as whether a bank has asked for authentication, or whether a canceled
+ * PaymentIntent had been approved. Earlier events cannot supply that, because events arrive in any
+ * order.
  *
  * @param <X> the exception of a failed lookup
  */

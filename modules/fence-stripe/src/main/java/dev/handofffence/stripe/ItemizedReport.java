@@ -94,7 +94,11 @@ final class ItemizedReport {
     }
   }
 
-  /** The row of a refund also has the metadata of its payment, which names another job. */
+  /**
+   * Adds an item for each job that the row's metadata names. Only the metadata of the given type of
+   * object is read, because the row of a refund also has that of its payment, which names another
+   * job.
+   */
   private void add(CsvRecord row, String object, String idColumn, boolean provesSuccess) {
     Map<String, String> metadata = new HashMap<>();
     for (Kind kind : WITH_METADATA) {

@@ -4,13 +4,22 @@ import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
 import java.util.Map;
 
-/** What a job asks of Stripe. */
+/**
+ * What a job asks of Stripe. Each kind has a type of Stripe object, and a prefix for the metadata
+ * entries in which that object names its job.
+ */
 enum Kind {
   PAYMENT("payment_intent", "fence_"),
+
+  /** Reserves an amount on a card, to be captured later. */
   HOLD("payment_intent", "fence_"),
   /** Has its own metadata, because the PaymentIntent also belongs to the job of its hold. */
   CAPTURE("payment_intent", "fence_capture_"),
-  /** Stripe takes no metadata with a cancellation, so no event names its job. */
+  /**
+   * Stripe takes no metadata with a cancellation, so no event names its job. The prefix is never
+   * sent. It is distinct only so that the metadata of another job on the same PaymentIntent does
+   * not match.
+   */
   CANCELLATION("payment_intent", "fence_cancellation_"),
   REFUND("refund", "fence_");
 

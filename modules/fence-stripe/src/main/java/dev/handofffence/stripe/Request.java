@@ -38,6 +38,8 @@ sealed interface Request permits PaymentRequest, ChangeRequest, RefundRequest {
   /** Operations, newest first. */
   @FunctionalInterface
   interface Listing {
+
+    /** Returns the page after the operation with this ID, or the first page for null. */
     Page after(@Nullable String id) throws StripeException;
   }
 

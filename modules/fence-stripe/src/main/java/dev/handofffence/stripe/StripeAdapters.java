@@ -56,8 +56,9 @@ public sealed interface StripeAdapters permits StripeAccount, DefaultStripeAdapt
   <P> ProviderAdapter<P, String> payment(Function<P, PaymentIntentCreateParams.Builder> params);
 
   /**
-   * Like {@link #payment}, with manual capture. The effect is that the bank has reserved the
-   * amount. It stays {@code YES} when the hold is captured, is released or expires.
+   * Like {@link #payment}, with manual capture, which Stripe calls a hold. The effect is that the
+   * bank has reserved the amount. It stays {@code YES} when the hold is captured, is released or
+   * expires.
    *
    * @param <P> the payload type
    * @param params as for {@link #payment}

@@ -83,7 +83,8 @@ final class Transport extends com.stripe.net.HttpClient {
 
   /** Returns a header of the last response, or an empty string. */
   String header(String name) {
-    // OkHttp supplies lower-case names. The SDK would convert this one in the default locale.
+    // The headers have lowercase names. The SDK would convert the argument in the default locale,
+    // which turns "I" into a dotless letter in Turkish, so convert it here.
     return lastResponse == null
         ? ""
         : lastResponse.headers().firstValue(name.toLowerCase(Locale.ROOT)).orElse("");
