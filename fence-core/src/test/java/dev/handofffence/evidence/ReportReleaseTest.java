@@ -117,6 +117,22 @@ class ReportReleaseTest {
   }
 
   @Test
+  void paymentThatOnlyAnEarlierReportLists_stopsTheRelease() {
+    shop.attempt("first");
+    shop.attempt("second");
+    assertThat(apply(line("first"), line("second")).agrees()).isTrue();
+    loseAPayout();
+
+    assertRefused(
+        apply(line("first")),
+        Problem.REPORT_LACKS_PAYMENTS,
+        "an earlier report",
+        shop.work("second").workId().toString());
+
+    assertThat(release(apply(line("first"), line("second"), line("lost"))).changed()).isOne();
+  }
+
+  @Test
   void operationWithoutAJob_stopsTheReleaseUntilItIsAcknowledged_whateverItsStatus() {
     loseAPayout();
     SettlementResult report =

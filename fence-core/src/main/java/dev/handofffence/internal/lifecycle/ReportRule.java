@@ -7,6 +7,8 @@ import dev.handofffence.Problem;
 import dev.handofffence.operator.FailoverView;
 import java.time.Instant;
 import java.util.List;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a settlement report may release any job (protocol section 7). A release concludes
@@ -18,6 +20,8 @@ import java.util.List;
  *
  * @param failovers every failover of the store, newest first
  * @param missingPayments how many successes the report lacks, not counting acknowledged ones
+ * @param listedElsewhere one of the jobs whose success the report lacks, although an earlier report
+ *     has listed it; null if there is none
  * @param operationsWithoutJob how many of its operations have no job, not counting acknowledged
  *     ones
  * @param unlistedContracts the contracts that have jobs to release, and no operation in the report
@@ -26,6 +30,7 @@ public record ReportRule(
     AppliedReport report,
     List<FailoverView> failovers,
     long missingPayments,
+    @Nullable UUID listedElsewhere,
     long operationsWithoutJob,
     List<String> unlistedContracts) {
 
@@ -67,10 +72,17 @@ public record ReportRule(
    * The report must list the successes that the store knows. Suppose that the bank's file ends last
    * night, so it lacks the payouts that the store recorded just before the failover. It then also
    * lacks the ones that the failover has lost.
+   *
+   * <p>If the daily check has already listed those payouts, they get no conflict. They still show
+   * that this file is incomplete, and that the provider has a record with them.
    */
   private void checkPayments() {
     if (missingPayments > 0) {
       throw new FenceException(Problem.REPORT_LACKS_PAYMENTS, missingPayments + " in all");
+    } else if (listedElsewhere != null) {
+      throw new FenceException(
+          Problem.REPORT_LACKS_PAYMENTS,
+          "an earlier report has listed them, such as that of job " + listedElsewhere);
     }
   }
 

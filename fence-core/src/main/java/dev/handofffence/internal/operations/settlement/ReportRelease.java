@@ -71,7 +71,13 @@ final class ReportRelease {
             .filter(contract -> !recording.listedContracts().contains(contract))
             .filter(contract -> release(context.asDryRun(), List.of(contract), audit).changed() > 0)
             .toList();
-    new ReportRule(applied, failovers.list(), missingPayments(), operationsWithoutJob(), unlisted)
+    new ReportRule(
+            applied,
+            failovers.list(),
+            missingPayments(),
+            recording.listedElsewhere(),
+            operationsWithoutJob(),
+            unlisted)
         .check();
     return release(context, contracts, audit);
   }
