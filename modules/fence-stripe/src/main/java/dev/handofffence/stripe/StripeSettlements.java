@@ -101,8 +101,12 @@ public sealed interface StripeSettlements permits DefaultStripeSettlements {
    * <p>An unfinished job is normally decided by its own lookup, so this mainly rules out the lost
    * retries of finished jobs. Holds and cancellations are left out, because no report lists them.
    *
+   * <p>Every payment and refund that succeeded in the period needs a row, because only their
+   * absence shows that a file is incomplete. A debit gets its row days before it succeeds, so pass
+   * a file that begins that much earlier than {@code from}.
+   *
    * @param report the CSV file, as Stripe has written it
-   * @param from the start of the report's interval, inclusive
+   * @param from the start of the period, inclusive; normally the failover's {@code reportFrom}
    * @param to the end of the report's interval, exclusive
    * @param audit the reason and actor
    * @return the numbers of released and refused jobs

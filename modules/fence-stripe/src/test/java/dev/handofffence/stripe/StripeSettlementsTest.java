@@ -260,6 +260,26 @@ class StripeSettlementsTest extends StripeFixture {
         .containsExactly(HOLD.name());
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void release_refusesAFileThatEndsEarly_althoughStripeConfirmsWhatItLacks(
+      boolean wasChecked, DataSource database) throws IOException {
+    row("charge", "ch_1", run(CHARGE, CARD), "card");
+    String later = run(CHARGE, CARD);
+    run(CHARGE, "pm_card_chargeDeclined");
+    DSL.using(database, SQLDialect.POSTGRES)
+        .execute("UPDATE durable.server SET timeline = 0; SELECT durable.check_server()");
+    if (wasChecked) {
+      assertThat(check().agrees()).isTrue();
+    }
+
+    assertThatThrownBy(this::release).hasMessageContaining("DUR144");
+
+    row("charge", "ch_2", later, "card");
+    assertThat(release().changed()).isOne();
+    assertThat(operator.conflicts()).isEmpty();
+  }
+
   @Test
   void pendingDebitWhoseAnswerWasLost_becomesPending() throws IOException {
     stripe.dropNextResponse();
