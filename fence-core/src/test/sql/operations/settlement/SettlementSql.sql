@@ -126,6 +126,20 @@ from
     )
   ) as jobs;
 
+-- SettlementSql.OPEN_OPERATIONS
+select distinct durable.unmatched_outcome.reference
+from durable.unmatched_outcome
+where (
+  durable.unmatched_outcome.scope_key = :scope_key
+  and durable.unmatched_outcome.reference = any (
+    cast(
+      :operations
+      as text[]
+    )
+  )
+  and durable.unmatched_outcome.acknowledged_at is null
+);
+
 -- SettlementSql.SUCCEEDED
 select
   durable.permit.work_id,

@@ -13,6 +13,7 @@ import dev.handofffence.Effect;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.evidence.Bank.Reply;
+import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.Consequence;
@@ -130,6 +131,22 @@ class ReportReleaseTest {
         shop.work("second").workId().toString());
 
     assertThat(release(apply(line("first"), line("second"), line("lost"))).changed()).isOne();
+  }
+
+  @Test
+  void operationWithoutAJob_stopsTheRelease_evenIfItsWebhookHasJustArrived() {
+    loseAPayout();
+    shop.attempt("other");
+    shop.webhook(shop.bank.first("lost"), Shop.Match.BY_REFERENCE);
+    Settlement settlement = Settlement.of(Shop.CONTRACT, Instant.EPOCH, END).inScope(Store.SCOPE);
+    Stream<SettlementLine> lines =
+        Stream.of(
+            SettlementLine.applied(shop.bank.first("lost").reference),
+            SettlementLine.applied("elsewhere").providerKey(shop.work("other").providerKey()));
+
+    SettlementResult report = operator.settlements().applyReport(settlement, lines, AUDIT);
+
+    assertRefused(report, Problem.OPERATIONS_WITHOUT_JOB, "1 in all");
   }
 
   @Test

@@ -4,6 +4,7 @@ import static java.util.stream.Collectors.toSet;
 
 import dev.handofffence.Effect;
 import dev.handofffence.internal.command.CommandSpec;
+import dev.handofffence.internal.jobs.MatchSql;
 import dev.handofffence.internal.lifecycle.AppliedReport;
 import dev.handofffence.internal.lifecycle.ReportRule;
 import dev.handofffence.internal.operations.command.BulkCommand;
@@ -12,11 +13,13 @@ import dev.handofffence.internal.operations.query.OperatorContext;
 import dev.handofffence.internal.operations.query.SearchSql.Candidates;
 import dev.handofffence.internal.operations.view.Views;
 import dev.handofffence.internal.operations.view.Views.SettlementResult.Recording;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.store.ScopeKey;
+import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.FailoverAdmin;
-import dev.handofffence.operator.SettlementAdmin;
 import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.SettlementResult;
 import dev.handofffence.operator.WorkConflict;
@@ -30,19 +33,13 @@ import java.util.stream.Stream;
 /** Reads the inputs of a {@link ReportRule}, and then releases the jobs of the report. */
 final class ReportRelease {
   private final OperatorContext context;
-  private final SettlementAdmin settlements;
   private final FailoverAdmin failovers;
   private final SettlementResult report;
   private final Recording recording;
   private final AppliedReport applied;
 
-  ReportRelease(
-      OperatorContext context,
-      SettlementAdmin settlements,
-      FailoverAdmin failovers,
-      SettlementResult report) {
+  ReportRelease(OperatorContext context, FailoverAdmin failovers, SettlementResult report) {
     this.context = context;
-    this.settlements = settlements;
     this.failovers = failovers;
     this.report = report;
     this.recording = recordingOf(report, context.verifyStore().storeId());
@@ -106,13 +103,15 @@ final class ReportRelease {
 
   /** Counts the report's operations that still have no job, and are not acknowledged. */
   private long operationsWithoutJob() {
-    Set<String> references =
-        report.withoutJob().stream().map(SettlementLine::reference).collect(toSet());
-    return allPages(settlements.foreignOperations(), settlements::foreignOperationsBefore)
-        .flatMap(operation -> operation.reference().stream())
-        .filter(references::contains)
-        .distinct()
-        .count();
+    Binds binds =
+        new Binds()
+            .set(
+                ScopedSql.SCOPE_KEY,
+                recording.settlement().scope().map(ScopeKey::of).orElse(MatchSql.ALL_SCOPES))
+            .set(
+                SettlementSql.OPERATIONS,
+                report.withoutJob().stream().map(SettlementLine::reference).toArray(String[]::new));
+    return context.query(ScopedSql.USE_SCOPE, SettlementSql.OPEN_OPERATIONS, binds).size();
   }
 
   private static <T> Stream<T> allPages(List<T> first, Function<T, List<T>> next) {
