@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import dev.handofffence.Effect;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
+import dev.handofffence.WorkState;
 import dev.handofffence.evidence.Bank.Reply;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
@@ -25,6 +26,7 @@ import dev.handofffence.operator.SettlementAdmin;
 import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.SettlementResult;
 import dev.handofffence.operator.WorkOperator;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -147,6 +149,32 @@ class ReportReleaseTest {
     SettlementResult report = operator.settlements().applyReport(settlement, lines, AUDIT);
 
     assertRefused(report, Problem.OPERATIONS_WITHOUT_JOB, "1 in all");
+  }
+
+  @Test
+  void jobsThatAreEnqueuedAfterTheReport_keepTheirLinesAndStartTimes() {
+    shop.attempt("known");
+    shop.disconnectStandby();
+    shop.attempt("lost");
+    shop.attempt("pending", Reply.ACCEPT);
+    shop.failOver();
+    SettlementResult report = apply(line("known"), line("lost"), line("pending"));
+    SettlementAdmin settlements = operator.settlements();
+    settlements.foreignOperations().forEach(each -> settlements.acknowledge(each, AUDIT));
+    shop.enqueue("lost");
+    shop.enqueue("pending");
+    shop.enqueue("later", request -> request.delay(Duration.ofDays(7)));
+    shop.run();
+
+    assertThat(release(report).changed()).isOne();
+    shop.settle();
+    assertThat(List.of("lost", "pending", "later"))
+        .map(shop::state)
+        .containsExactly(SUCCEEDED, PENDING, WorkState.READY);
+    shop.advance(Duration.ofDays(7));
+    shop.settle();
+
+    assertThat(List.of("lost", "pending", "later")).map(shop.bank::requests).containsOnly(1);
   }
 
   @Test
