@@ -32,6 +32,11 @@ final class Actor {
     NOT_FOUND("finds nothing at the provider", "answers notFound"),
     RULED_OUT("concludes that no request can take effect", "answers ruledOut"),
     PENDING("finds an operation that is still processing", "answers pending"),
+    UNLISTED("gets a report that lacks the job", "releases the job on the report"),
+    LISTED_AS_PENDING("gets a report that lists the operation as pending", "records the report"),
+    LISTED_AS_REJECTED("gets a report that lists a decline", "records the report"),
+    /** The report ends before a failover that has happened since. */
+    OUTDATED_REPORT("keeps the report", "releases the job on a report from before the failover"),
     /** A retry needs no evidence. */
     NONE("reads the job", "retries the job");
 
@@ -44,6 +49,13 @@ final class Actor {
     Finding(String observation, String decision) {
       this.observation = observation;
       this.decision = decision;
+    }
+
+    boolean isReport() {
+      return switch (this) {
+        case UNLISTED, LISTED_AS_PENDING, LISTED_AS_REJECTED, OUTDATED_REPORT -> true;
+        default -> false;
+      };
     }
   }
 
@@ -117,7 +129,7 @@ final class Actor {
    */
   void packOrUnpackOperator(Bits bits, int currentRevision) {
     packOrUnpack(bits);
-    evidence = bits.constant(evidence, FINDINGS, 3);
+    evidence = bits.constant(evidence, FINDINGS, 4);
     revision = bits.flag(revision == currentRevision) ? currentRevision : -1;
   }
 

@@ -150,6 +150,7 @@ final class EnvironmentSteps extends Steps {
           (next, self) -> {
             crash(next);
             next.hadLosslessFailover = true;
+            next.outdateReport();
             transitions.recordFailover(next.tables);
             next.flush();
           });
@@ -173,6 +174,9 @@ final class EnvironmentSteps extends Steps {
     rewind(
         "a failover loses the job, and the client enqueues it again",
         next -> transitions.markRepeatedEnqueue(next.tables));
+    if (!has(Rule.REPLAY_PERIOD_AWAITS_ACKNOWLEDGMENT)) {
+      rewind("a failover loses the job, and hours later an operator enqueues it again", next -> {});
+    }
   }
 
   private void failOver(String description, RestorePoint restorePoint) {
@@ -211,6 +215,7 @@ final class EnvironmentSteps extends Steps {
               next.tables.dispatch == Dispatch.LEASED
                   && (current.tables.leaseExpired || current.tables.permits[1] != Permit.ADMITTED);
           loseClaims(next);
+          next.outdateReport();
           next.hasEvidence = false;
           next.reportedSuccesses = 0;
           next.flush();

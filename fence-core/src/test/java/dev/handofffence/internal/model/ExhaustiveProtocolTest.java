@@ -10,6 +10,7 @@ import static dev.handofffence.internal.model.Setup.Feature.KEY_EXPIRY;
 import static dev.handofffence.internal.model.Setup.Feature.LOSSLESS_FAILOVER;
 import static dev.handofffence.internal.model.Setup.Feature.MISTAKES;
 import static dev.handofffence.internal.model.Setup.Feature.PENDING_LOOKUPS;
+import static dev.handofffence.internal.model.Setup.Feature.REPORTS;
 import static dev.handofffence.internal.model.Setup.Feature.RESTORE;
 import static dev.handofffence.internal.model.Setup.Feature.ROTATION;
 import static dev.handofffence.internal.model.Setup.Feature.SLOW_PROVIDER;
@@ -80,6 +81,10 @@ class ExhaustiveProtocolTest {
     for (Safety safety : List.of(Safety.IDEMPOTENT, Safety.RECONCILE_BEFORE_RETRY)) {
       setups.add(Setup.of(safety, 2, 0, FENCE, COMMANDS, FAILOVER, SLOW_PROVIDER, PENDING_LOOKUPS));
       setups.add(Setup.of(safety, 3, 0, FENCE, COMMANDS, FALSE_RULED_OUT));
+    }
+    for (Safety safety : List.of(Safety.RECONCILE_BEFORE_RETRY, Safety.MANUAL_RESOLUTION)) {
+      setups.add(Setup.of(safety, 2, 0, FENCE, COMMANDS, FAILOVER, RESTORE, REPORTS));
+      setups.add(Setup.of(safety, 1, 1, FENCE, COMMANDS, FAILOVER, REPORTS));
     }
     return setups.stream();
   }

@@ -19,6 +19,7 @@ enum Invariant {
   SUCCEEDED_WITH_EFFECT("a succeeded job has no effect"),
   REVERSED_IS_NOT_APPLIED("a job shows an effect that the provider has taken back"),
   REVERSED_IS_NOT_REPEATED("an effect after a reversal, although no operator retried the job"),
+  DECLINED_IS_NOT_RELEASED("a release lets a job send again that the provider has declined"),
   EVIDENCE_IS_KEPT("a reported success or pending outcome was discarded"),
   NO_HANDOFF_AFTER_EVIDENCE("a handoff committed although evidence of an effect had been recorded"),
   CONTRADICTION_IS_REPORTED("contradictory evidence without a conflict"),

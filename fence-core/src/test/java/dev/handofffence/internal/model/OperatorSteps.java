@@ -6,6 +6,7 @@ import dev.handofffence.internal.model.Setup.Feature;
 import dev.handofffence.internal.model.Tables.Dispatch;
 import dev.handofffence.internal.model.Tables.Work;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Generates the steps that the application and the operator can perform in the protocol model
@@ -30,10 +31,13 @@ final class OperatorSteps extends Steps {
         reportReversal();
       }
     }
-    if (current.actors[State.OPERATOR].step == Step.ISSUING_COMMAND) {
+    if (current.actors[State.OPERATOR].evidence.isReport()) {
+      useReport();
+    } else if (current.actors[State.OPERATOR].step == Step.ISSUING_COMMAND) {
       issueCommand(State.OPERATOR);
     } else {
       queryProvider();
+      getReport();
       addOperatorSteps();
     }
   }
@@ -127,7 +131,10 @@ final class OperatorSteps extends Steps {
         Transaction.ROTATE_EPOCH,
         "rotates the epoch",
         setup.has(Feature.ROTATION) && current.tables.epoch == 0,
-        (next, self) -> transitions.rotateEpoch(next.tables),
+        (next, self) -> {
+          transitions.rotateEpoch(next.tables);
+          next.outdateReport();
+        },
         (next, self) -> next.ackedRotation = true,
         (next, self) -> self.resetToIdle());
     transact(
@@ -167,6 +174,61 @@ final class OperatorSteps extends Steps {
         && (findsNothing(Rule.RULED_OUT_IS_FINAL) || setup.has(Feature.MISTAKES))) {
       observe(State.OPERATOR, Finding.RULED_OUT_BY_OPERATOR);
     }
+  }
+
+  /**
+   * Gets the provider's complete record. The operator waits only for the attempts that the store
+   * has lost. All others go on, before and after the record ends. A record that lists a success has
+   * no step, because it acts like the finding "applied".
+   */
+  private void getReport() {
+    if (!setup.has(Feature.REPORTS)
+        || current.tables.work == Work.ABSENT
+        || (canStillSend(worker -> worker.claimLost) && has(Rule.REPORT_FOLLOWS_LOST_SENDERS))) {
+      return;
+    }
+    if (current.effects > 0) {
+      observe(State.OPERATOR, Finding.LISTED_AS_PENDING);
+    } else if (current.wasDeclined && current.isRestored) {
+      observe(State.OPERATOR, Finding.LISTED_AS_REJECTED);
+    } else {
+      observe(State.OPERATOR, Finding.UNLISTED);
+    }
+  }
+
+  /** Records a report's line, and then releases the job. Neither expects a revision. */
+  private void useReport() {
+    Finding report = current.actors[State.OPERATOR].evidence;
+    boolean isLine = report == Finding.LISTED_AS_PENDING || report == Finding.LISTED_AS_REJECTED;
+    step(State.OPERATOR, "discards the report", (next, self) -> self.resetToIdle());
+    if (isLine) {
+      transact(
+          State.OPERATOR,
+          Transaction.COMMAND,
+          report.decision,
+          transitions.mayResolve(current.tables) && !transitions.hasSuccess(current.tables),
+          (next, self) -> {
+            if (report == Finding.LISTED_AS_PENDING) {
+              transitions.listAsPending(next.tables);
+            } else {
+              transitions.listAsRejected(next.tables);
+            }
+          },
+          (next, self) -> self.evidence = Finding.UNLISTED,
+          (next, self) -> self.resetToIdle());
+      return;
+    }
+    transact(
+        State.OPERATOR,
+        Transaction.COMMAND,
+        report.decision,
+        transitions.mayReleaseOnReport(current.tables, report == Finding.UNLISTED),
+        (next, self) -> {
+          transitions.release(next.tables);
+          next.expect(
+              !(next.wasDeclined && next.isRestored && next.tables.dispatch == Dispatch.READY),
+              Invariant.DECLINED_IS_NOT_RELEASED);
+        });
   }
 
   /**
@@ -215,11 +277,17 @@ final class OperatorSteps extends Steps {
   }
 
   private boolean canStillSend() {
+    return canStillSend(worker -> true);
+  }
+
+  private boolean canStillSend(Predicate<Actor> isIncluded) {
     for (int actorId = 0; actorId < State.WORKERS; actorId++) {
       Step step = current.actors[actorId].step;
-      if (step == Step.PREPARED
-          || step == Step.COMMIT_UNKNOWN
-          || (step == Step.CLAIMED && !setup.has(Feature.FENCE))) {
+      boolean canSend =
+          step == Step.PREPARED
+              || step == Step.COMMIT_UNKNOWN
+              || (step == Step.CLAIMED && !setup.has(Feature.FENCE));
+      if (canSend && isIncluded.test(current.actors[actorId])) {
         return true;
       }
     }
@@ -238,6 +306,7 @@ final class OperatorSteps extends Steps {
               case APPLIED -> transitions.mayResolve(current.tables);
               case RULED_OUT_BY_OPERATOR -> transitions.mayRuleOut(current.tables);
               case NOT_FOUND, RULED_OUT, PENDING -> transitions.mayLookUp(current.tables);
+              default -> throw new IllegalStateException(evidence.name());
             };
     if (!isAllowed && actor.unlockedRead == null) {
       step(
@@ -281,6 +350,7 @@ final class OperatorSteps extends Steps {
               transitions.retry(next.tables);
               next.ackedOutcome = false;
             }
+            default -> throw new IllegalStateException(evidence.name());
           }
         },
         (next, self) -> {

@@ -14,6 +14,7 @@ import static dev.handofffence.internal.model.Setup.Feature.KEY_EXPIRY;
 import static dev.handofffence.internal.model.Setup.Feature.LOSSLESS_FAILOVER;
 import static dev.handofffence.internal.model.Setup.Feature.MISTAKES;
 import static dev.handofffence.internal.model.Setup.Feature.PENDING_LOOKUPS;
+import static dev.handofffence.internal.model.Setup.Feature.REPORTS;
 import static dev.handofffence.internal.model.Setup.Feature.RESTORE;
 import static dev.handofffence.internal.model.Setup.Feature.REVERSALS;
 import static dev.handofffence.internal.model.Setup.Feature.ROTATION;
@@ -59,6 +60,9 @@ class ProtocolTest {
         Setup.of(RECONCILE_BEFORE_RETRY, 2, 1, DISABLING, ROTATION),
         Setup.of(PROVIDER_KEYED, 2, 0, FENCE, FAILOVER, KEY_EXPIRY),
         Setup.of(MANUAL_RESOLUTION, 1, 0, FENCE, FAILOVER, COMMANDS),
+        Setup.of(MANUAL_RESOLUTION, 1, 0, FENCE, FAILOVER, COMMANDS, REPORTS),
+        Setup.of(MANUAL_RESOLUTION, 2, 0, FENCE, COMMANDS, RESTORE, REPORTS),
+        Setup.of(PROVIDER_KEYED, 2, 0, FENCE, FAILOVER, KEY_EXPIRY, REPORTS),
         Setup.of(RECONCILE_BEFORE_RETRY, 1, 0, FENCE, LOSSLESS_FAILOVER, RESTORE),
         Setup.of(IDEMPOTENT, 2, 0, FENCE, LOSSLESS_FAILOVER),
         Setup.of(RECONCILE_BEFORE_RETRY, 1, 0, FENCE, START_TIME, COMMANDS, RESTORE),

@@ -7,6 +7,7 @@ import static dev.handofffence.internal.model.Setup.Feature.KEY_EXPIRY;
 import static dev.handofffence.internal.model.Setup.Feature.LOSSLESS_FAILOVER;
 import static dev.handofffence.internal.model.Setup.Feature.MISTAKES;
 import static dev.handofffence.internal.model.Setup.Feature.PENDING_LOOKUPS;
+import static dev.handofffence.internal.model.Setup.Feature.REPORTS;
 import static dev.handofffence.internal.model.Setup.Feature.RESTORE;
 import static dev.handofffence.internal.model.Setup.Feature.REVERSALS;
 import static dev.handofffence.internal.model.Setup.Feature.ROTATION;
@@ -75,6 +76,8 @@ enum Rule {
   CLAIM_WAITS_FOR_REVIEW("After a failover, a job is claimed only once it is reviewed.", FAILOVER),
   REPEATED_ENQUEUE_IS_AMBIGUOUS(
       "A job that is enqueued in the replay period is ambiguous.", FAILOVER),
+  REPLAY_PERIOD_AWAITS_ACKNOWLEDGMENT(
+      "The replay period lasts until an operator acknowledges the failover.", FAILOVER),
   REPEATED_ENQUEUE_INHERITS_WINDOW(
       "The idempotency window of a repeated enqueue starts when the loss interval starts.",
       FAILOVER,
@@ -132,6 +135,11 @@ enum Rule {
   RULED_OUT_COUNTS_ONCE("ruledOut closes recorded attempts once in a job's life.", FALSE_RULED_OUT),
   PENDING_LOOKUP_OPENS_OPERATION(
       "An operation that a lookup finds processing is open.", PENDING_LOOKUPS, MISTAKES),
+  REPORT_COVERS_THE_LOSS("A report releases a job only if its period covers each loss.", REPORTS),
+  REPORT_FOLLOWS_LOST_SENDERS("A complete report ends after every lost request has.", REPORTS),
+  PENDING_LINE_OPENS_OPERATION("An operation that a report lists as pending is open.", REPORTS),
+  RELEASE_CLOSES_ONLY_LOSSES("A job with an unanswered attempt is not released.", REPORTS),
+  RELEASE_KEEPS_A_LOST_REJECTION("A job whose lost attempt was declined fails.", REPORTS),
   RETRY_ONLY_IF_SAFE("An operator can retry an ambiguous job only if repeating is safe."),
   RETRY_KEEPS_GENERATION("A retried job continues the lease generation from its last permit."),
   RESTORED_IS_AMBIGUOUS("An epoch rotation is recorded as a failover."),

@@ -50,6 +50,8 @@ record Setup(Contract contract, int claims, int faults, Set<Feature> features) {
     PENDING_LOOKUPS,
     /** The provider may take back the only operation of a job that is unsafe to repeat. */
     REVERSALS,
+    /** An operator may get the provider's record, and release the job on it at any later time. */
+    REPORTS,
     /** The store may be restored from a backup. */
     RESTORE
   }

@@ -67,6 +67,9 @@ final class State {
   /** The number of successes reported to the store since the last data loss, capped at two. */
   int reportedSuccesses;
 
+  /** Whether the provider has declined a request whose claim a data loss has undone, or would. */
+  boolean wasDeclined;
+
   boolean hadLosslessFailover;
 
   /** Whether a restore or a failover has reverted the database to an earlier state. */
@@ -156,8 +159,16 @@ final class State {
     wasStartedEarly = packer.flag(wasStartedEarly);
     hasMistake = packer.flag(hasMistake);
     hasEvidence = packer.flag(hasEvidence);
+    wasDeclined = packer.flag(wasDeclined);
     reportedSuccesses = packer.number(reportedSuccesses, 2);
     faultsLeft = packer.number(faultsLeft, 2);
+  }
+
+  /** Notes a failover or rotation, which a report that the operator already has cannot cover. */
+  void outdateReport() {
+    if (actors[OPERATOR].evidence.isReport()) {
+      actors[OPERATOR].evidence = Actor.Finding.OUTDATED_REPORT;
+    }
   }
 
   /** Records a violation unless the condition holds. */

@@ -78,12 +78,14 @@ final class Tables {
       return this == REJECTED || this == DECLINED;
     }
 
+    /** Whether the attempt got no answer of its own, even if a later fact has closed it. */
+    boolean isUnanswered() {
+      return this == AMBIGUOUS || this == SHARED || this == COVERED || this == RULED_OUT;
+    }
+
     /** Whether the attempt may have created an operation that it did not name. */
     boolean mayExplainASuccess() {
-      return switch (this) {
-        case AMBIGUOUS, SHARED, COVERED, RULED_OUT, APPLIED -> true;
-        default -> false;
-      };
+      return isUnanswered() || this == APPLIED;
     }
   }
 
@@ -139,6 +141,9 @@ final class Tables {
 
   /** The job has had a loss, even one that was ruled out. */
   boolean hadLoss;
+
+  /** The rejection of an operation has arrived while a loss was open. */
+  boolean rejectedSinceLoss;
 
   /** Whether the job was retried after it had finished without ever being claimed. */
   boolean wasReopened;
@@ -252,6 +257,7 @@ final class Tables {
     copy.failoverLoss = failoverLoss;
     copy.restoreLoss = restoreLoss;
     copy.hadLoss = hadLoss;
+    copy.rejectedSinceLoss = rejectedSinceLoss;
     copy.wasReopened = wasReopened;
     copy.needsReview = needsReview;
     copy.resolvedAsApplied = resolvedAsApplied;
@@ -300,6 +306,7 @@ final class Tables {
     failoverLoss = bits.flag(failoverLoss);
     restoreLoss = bits.flag(restoreLoss);
     hadLoss = bits.flag(hadLoss);
+    rejectedSinceLoss = bits.flag(rejectedSinceLoss);
     wasReopened = bits.flag(wasReopened && generation == 0);
     needsReview = bits.flag(needsReview);
     resolvedAsApplied = bits.flag(resolvedAsApplied);
@@ -485,6 +492,7 @@ final class Tables {
         + unreportedGeneration
         + restoreLoss
         + hadLoss
+        + rejectedSinceLoss
         + (wasReopened && generation == 0)
         + claimsBeforeLoss
         + webhook

@@ -190,7 +190,13 @@ final class WorkerSteps extends Steps {
           "sends, but reports that nothing was sent",
           (next, self) -> applyEffect(next, self, Exit.RETRY_BEFORE_EFFECT));
     }
-    step(workerId, "sends, and the provider declines", exitWith(Exit.FAILED_WITHOUT_EFFECT));
+    step(
+        workerId,
+        "sends, and the provider declines",
+        (next, self) -> {
+          next.wasDeclined |= setup.has(Feature.REPORTS) && (!next.isRestored || self.claimLost);
+          exitWith(Exit.FAILED_WITHOUT_EFFECT).apply(next, self);
+        });
     fault(
         workerId,
         "sends, and the effect happens",
