@@ -4,9 +4,10 @@ import dev.handofffence.internal.validation.LostResponses;
 import java.util.function.Function;
 
 /**
- * The handoff that a {@link ProviderAdapter} gets. It marks the adapter's exception mappings,
- * because those may report no effect after a lost connection, whereas the application's may not
- * (see {@link Handoff#ifThrown}).
+ * The handoff that a {@link ProviderAdapter} gets. It wraps the adapter's {@code ifThrown}
+ * mappings, so that the library can tell them from the application's. An adapter can know that a
+ * connection was lost before its request was sent, so only its mappings may report no effect after
+ * a lost connection (see {@link Handoff#ifThrown}).
  */
 record AdapterHandoff<R>(Handoff<R> handoff) implements Handoff<R> {
 

@@ -4,7 +4,8 @@ import java.sql.Connection;
 
 /**
  * The application's part of a handoff, using plain JDBC. It checks that the provider call is
- * authorized and records the call in the application's call log, if there is one.
+ * authorized. If the application keeps a table of its provider calls (a <em>call log</em>), the
+ * callback also writes to it.
  *
  * <p>The callback must access the database only through the given transaction. It must not call the
  * provider, commit, roll back or open another connection (protocol section 8).

@@ -22,7 +22,10 @@ final class DefaultSchedule implements Schedule {
    */
   private static final int MAX_NAME_LENGTH = 160;
 
-  /** A job can have 20 headers, two of which describe its run. */
+  /**
+   * A job can have 20 headers, and the library needs two of them for the planned time and the
+   * period.
+   */
   private static final int MAX_HEADERS = 18;
 
   private final WorkRequest<?, ?> template;

@@ -3,8 +3,9 @@ package dev.handofffence;
 import org.jooq.Configuration;
 
 /**
- * The application's part of a handoff, using jOOQ. It checks that the provider call is authorized
- * and records the call in the application's call log, if there is one.
+ * The application's part of a handoff, using jOOQ. It checks that the provider call is authorized.
+ * If the application keeps a table of its provider calls (a <em>call log</em>), the callback also
+ * writes to it.
  *
  * <p>The callback must access the database only through the given transaction. It must not call the
  * provider, commit, roll back or open another connection (protocol section 8).

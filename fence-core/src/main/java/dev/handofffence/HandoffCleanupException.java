@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Thrown when the fence cannot restore the transaction to a known state ({@link
- * Problem#TRANSACTION_STATE_UNKNOWN}). Either the handoff callback ended the transaction, or the
- * fence's own cleanup failed.
+ * Problem#TRANSACTION_STATE_UNKNOWN}). Either the handoff callback (your code that runs in the
+ * handoff) ended the transaction, or the fence's own cleanup failed.
  *
  * <p>The callback's writes may or may not have been rolled back. Roll back, close the connection
  * and do not call the provider.

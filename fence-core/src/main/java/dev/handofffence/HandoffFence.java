@@ -12,8 +12,9 @@ import org.jooq.Configuration;
  * <p>Prefer {@link WorkDefinition#in}, which runs this fence in your transaction and handles its
  * result. If you call {@code execute} yourself, roll back unless the handoff is prepared, check the
  * token before the commit and before the send, and never report an exception from the provider as
- * an exit without effect. The library does not see such a send, so it neither interrupts it nor
- * calls {@link WorkListener#onHandoff}. A complete example is in docs/guides/handoff.md.
+ * an exit without effect. The library does not see a provider call that you make in this way, so it
+ * neither interrupts it nor calls {@link WorkListener#onHandoff}. A complete example is in
+ * docs/guides/handoff.md.
  *
  * <p><b>Transactions.</b> A prepared handoff is provisional until you commit. Call the provider
  * only after {@link #requireCommitted} returns. The fence never begins, commits, rolls back or
@@ -138,8 +139,9 @@ public interface HandoffFence {
    *     provider
    * @throws java.util.concurrent.CancellationException if the attempt was canceled or has timed
    *     out, or if its lease or the {@linkplain WorkContract#sendTimeLimit() time limit} has
-   *     expired by the local clock. After a delay, it is also thrown if the store no longer
-   *     confirms the send, as for {@link SendCheck#verify}; do not call the provider
+   *     expired by the local clock. If the send has been delayed since the handoff, this method
+   *     repeats the fence's checks, as {@link SendCheck#verify} does, and also throws it if they
+   *     fail; do not call the provider
    * @throws FenceException {@link Problem#STORE_UNAVAILABLE} if the store or its synchronous
    *     standby is unavailable, {@link Problem#STORE_MISMATCH} if the database is a different store
    *     or a standby, or {@link Problem#EPOCH_MISMATCH} if the epoch has changed

@@ -9,8 +9,9 @@ import java.util.Optional;
  * given up (protocol section 7). Until then, no lookup can rule out a request that got no response.
  * Immutable.
  *
- * <p>The value in the reconciler's worker decides, so it also affects jobs that are already
- * enqueued. Deploy a longer delay to every worker before you rely on it.
+ * <p>The delay is not stored with a job. The worker that calls the reconciler applies its own
+ * value, so a change also affects jobs that are already enqueued. Deploy a longer delay to every
+ * worker before you rely on it.
  */
 public sealed interface LookupDelay permits DeclaredLookupDelay {
 
@@ -19,7 +20,8 @@ public sealed interface LookupDelay permits DeclaredLookupDelay {
    * twice, because {@link Evidence#notFound} then lets the job continue.
    *
    * @param bound 100 ms to 30 days. Add the provider's longest processing time, the lag of its
-   *     search and, unless the client resets its connections, two minutes of TCP retransmissions.
+   *     search and two minutes in which the kernel may still retransmit the request. Omit those two
+   *     minutes if the client resets its connections when it closes them.
    * @return the delay
    * @throws FenceException {@link Problem#INVALID_REQUEST} if the value is out of range
    */

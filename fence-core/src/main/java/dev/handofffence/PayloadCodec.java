@@ -8,8 +8,8 @@ package dev.handofffence;
  *
  * <h2>Results</h2>
  *
- * <p>A result exists only after the effect, so these problems never keep a success from being
- * recorded, whoever reports it:
+ * <p>By the time a result is encoded, the effect has already happened. The success is therefore
+ * recorded, whoever reports it, even if the result has one of these problems:
  *
  * <ul>
  *   <li>{@code result_changed}: the result is read back with a difference, such as a {@code Long}

@@ -9,8 +9,9 @@ import org.jooq.DSLContext;
  *
  * <p>The transaction that finishes a job also stores a completion event. In a second transaction, a
  * worker runs the callback and deletes the event, so the callback's writes commit exactly once. To
- * chain jobs, enqueue the next job in the callback's transaction. If you disable scopes, catch
- * {@link Problem#SCOPE_DISABLED} around that enqueue, so that your other writes still commit.
+ * chain jobs, enqueue the next job in the callback's transaction. If the job's scope has been
+ * disabled, that enqueue fails. So if you disable scopes, catch {@link Problem#SCOPE_DISABLED}
+ * around that enqueue, so that your other writes still commit.
  *
  * <p>Each call has a transaction of its own. While callbacks are slow, a background worker claims
  * jobs more slowly. For more throughput, use a {@link WorkBatchCompletionHandler} instead.
@@ -28,8 +29,8 @@ import org.jooq.DSLContext;
  * }</pre>
  *
  * <p>Throw if the row is missing, as {@code fetchSingle} does, so that no outcome goes unrecorded.
- * A callback can run again until its job is purged, so until then, mark such a row as deleted
- * instead of deleting it.
+ * A callback can run again until its job is purged, and would keep failing if its row were gone.
+ * Until then, mark such a row as deleted instead of deleting it.
  *
  * @param <P> the payload type
  * @param <R> the result type

@@ -54,7 +54,7 @@ where durable.completion_event.scope_key = any (
   )
 );
 
--- FailoverSql.FINISHED_IN_DOUBT
+-- FailoverSql.FINISHED_AND_AMBIGUOUS
 select durable.work.work_id
 from durable.work
 where (
@@ -85,7 +85,7 @@ order by durable.failover.failover_id desc;
 -- FailoverSql.PENDING
 select durable.pending_failover() as kind;
 
--- FailoverSql.UNFINISHED_IN_DOUBT
+-- FailoverSql.UNFINISHED_AND_AMBIGUOUS
 select durable.dispatch.work_id
 from durable.dispatch
 where (

@@ -38,9 +38,14 @@ public interface RecoveryTask {
     FINISHED_JOBS,
     /** Pauses keep attempts and lookups from running. */
     PAUSES,
-    /** Jobs are due, running or being looked up. Their callbacks may enqueue lost jobs. */
+    /**
+     * Jobs are due, running or being looked up. Their callbacks may enqueue jobs again that the
+     * failover has lost.
+     */
     BACKLOG,
-    /** Completion callbacks have not run yet, and may enqueue lost jobs. */
+    /**
+     * Completion callbacks have not run yet, and may enqueue jobs again that the failover has lost.
+     */
     CALLBACKS,
     /** Suspended jobs need an operator, and a release does not apply to them. */
     DECISIONS,

@@ -5,8 +5,9 @@ import dev.handofffence.Provisional;
 import java.util.List;
 
 /**
- * Lists, runs, pauses and deletes schedules. Created by {@link WorkOperator#schedules}, whose
- * settings and errors apply. Thread-safe.
+ * Lists, runs, pauses and deletes schedules. A <em>run</em> is one occurrence of a schedule, for
+ * which a job is enqueued. Created by {@link WorkOperator#schedules}, whose settings and errors
+ * apply. Thread-safe.
  */
 @Provisional
 public interface ScheduleAdmin {

@@ -7,7 +7,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A snapshot of a schedule.
+ * A snapshot of a schedule. A <em>run</em> is one planned occurrence of the schedule, for which a
+ * job is enqueued.
  *
  * <p>Immutable, and compared by value. {@code toString()} omits the scope and name, which may
  * identify a customer.
@@ -28,7 +29,7 @@ public interface ScheduleView {
 
   /**
    * {@return the period that {@link ScheduleAdmin#runNow} would use up, such as {@code 2026-12};
-   * empty unless this is a calendar schedule}
+   * empty unless this is a calendar schedule, which runs once per day, week or month}
    */
   Optional<String> currentPeriod();
 
@@ -64,8 +65,8 @@ public interface ScheduleView {
   Optional<String> error();
 
   /**
-   * {@return the last change of the timing, or the last missed runs, that may have added or dropped
-   * a run ({@link Problem#SCHEDULE_RUNS_CHANGED})}
+   * {@return the latest warning that a run may have been added or dropped, because the timing was
+   * changed or missed runs were skipped ({@link Problem#SCHEDULE_RUNS_CHANGED})}
    */
   Optional<String> warning();
 
@@ -83,8 +84,8 @@ public interface ScheduleView {
     OVERDUE,
     /**
      * A worker could not enqueue the job ({@link Problem#SCHEDULE_FAILED}), and tries again within
-     * a minute. It waits at most five seconds for the codec and upgrade of the payload, and 250 ms
-     * for a lock, such as that of an ordering key.
+     * a minute. It waits at most five seconds for the payload to be decoded and upgraded to the
+     * contract's current version, and 250 ms for a lock, such as that of an ordering key.
      */
     FAILING
   }

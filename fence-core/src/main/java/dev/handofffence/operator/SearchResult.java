@@ -20,8 +20,8 @@ public interface SearchResult {
   Optional<UUID> next();
 
   /**
-   * {@return the enqueue time up to which jobs have not been searched; empty if the search is
-   * complete}
+   * {@return the enqueue time that the search has reached; empty if the search is complete} Older
+   * jobs have not been searched yet.
    */
   default Optional<Instant> searchedBackTo() {
     // A job ID begins with 48 bits of milliseconds.

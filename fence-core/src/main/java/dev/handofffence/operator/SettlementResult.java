@@ -5,7 +5,7 @@ import java.util.UUID;
 
 /**
  * How a settlement report compares with the store. The lists are complete, and include
- * discrepancies that an earlier run has recorded or an operator has acknowledged.
+ * discrepancies that were already recorded or that an operator has acknowledged.
  *
  * <p>Immutable, and compared by value. {@code toString()} gives the sizes of the lists instead of
  * their content.

@@ -21,7 +21,8 @@ public interface WorkError {
   /**
    * {@return identifies the failed call} For an attempt, this is its {@linkplain
    * PermitView#leaseGeneration lease generation}. Calls of a completion callback or reconciler are
-   * numbered from 1. It is 0 for a result that did not come from an attempt.
+   * numbered from 1. It is 0 for the {@linkplain ErrorSource#RESULT error about a result} that a
+   * webhook or a reconciler has reported.
    */
   int number();
 

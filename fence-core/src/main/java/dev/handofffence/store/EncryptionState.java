@@ -1,6 +1,6 @@
 package dev.handofffence.store;
 
-/** How far {@link WorkStore#encrypt} has come (protocol section 4). */
+/** How much of the store {@link WorkStore#encrypt} has encrypted (protocol section 4). */
 public enum EncryptionState {
   /** Application data is stored as plaintext, even if the application has keys. */
   OFF,

@@ -44,8 +44,9 @@ public sealed interface RetentionPolicy permits DefaultRetentionPolicy {
    * Gives one contract its own durations. Operator commands are kept as long as the keys of any
    * contract.
    *
-   * @param contract the contract name. If the store does not know it, a purge logs a warning, and
-   *     keeps the jobs of contracts without their own policy at least as long as this policy would
+   * @param contract the contract name. If the store does not know it, the name may be misspelled. A
+   *     purge then logs a warning, and keeps the jobs of all contracts without their own policy at
+   *     least as long as {@code policy} would
    * @param policy the policy for all versions of that contract
    * @return a copy of this policy
    * @throws FenceException {@link Problem#INVALID_REQUEST} if the name is invalid, or the policy

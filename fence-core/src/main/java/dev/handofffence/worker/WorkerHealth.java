@@ -33,8 +33,8 @@ public interface WorkerHealth {
   int concurrency();
 
   /**
-   * {@return the number of attempts that still occupy a slot although they have timed out or lost
-   * their lease}
+   * {@return the number of attempts that still count toward the {@link #concurrency} although they
+   * have timed out or lost their lease}
    */
   int stuck();
 

@@ -58,8 +58,9 @@ final class LocalLease {
   }
 
   /**
-   * Marks the lease as lost, and moves its end to at most ten seconds from now. An attempt counts
-   * as stuck from the end of its lease, and a long lease would delay that report.
+   * Marks the lease as lost, and moves its end to at most ten seconds from now. The worker's health
+   * check reports an attempt as stuck if it still runs after that end. With a long lease, the
+   * original end would delay that report.
    */
   void markLost() {
     isLost = true;

@@ -2,7 +2,7 @@ package dev.handofffence.internal.claim;
 
 /**
  * The jobs of one contract in one scope, whatever their priority, version and retry policy. A
- * worker shares its turns and slots among backlogs.
+ * worker claims from the backlogs in turn, so that a large one does not starve the others.
  *
  * @param contract the contract's name
  */

@@ -28,8 +28,13 @@ import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
 /**
- * The statements of a {@link CommitTracker}. Each follows a {@linkplain PreambleSql preamble}, so a
- * failover has already been detected and recorded when it runs.
+ * The statements of a {@link CommitTracker}, with which a worker confirms a failover. At each
+ * heartbeat, the worker commits the next value of its <em>counter</em>. After a failover, it checks
+ * whether the new primary has its last counter update and its last claim, and stores the result as
+ * its <em>answer</em>.
+ *
+ * <p>Each statement follows the one in {@link PreambleSql}, so a failover has already been detected
+ * and recorded when it runs.
  */
 final class CommitTrackerSql {
 
@@ -77,8 +82,9 @@ final class CommitTrackerSql {
               deleteFrom(WORKER_COMMIT).where(WORKER_COMMIT.WORKER_ID.eq(ClaimSql.OWNER))));
 
   /**
-   * Records that {@code runOnce} is in use. The commit need not be durable by itself: the claims
-   * follow it in the write-ahead log, so it survives if any of them does.
+   * Records that {@code runOnce} is in use. Such a call is gone before it could answer, so the
+   * other workers must not confirm a failover without it. The commit need not be durable by itself:
+   * the claims follow it in the write-ahead log, so it survives if any of them does.
    */
   static final Script REGISTER_RUN_ONCE =
       Script.of(

@@ -11,7 +11,7 @@ import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
-/** Reads contracts by their primary keys. */
+/** Reads contract rows by their primary keys. */
 final class ContractSql {
 
   static final Param<Long[]> KEYS = param("contract_keys", SQLDataType.BIGINT.array());
@@ -30,7 +30,9 @@ final class ContractSql {
 
   private ContractSql() {}
 
-  /** Returns a scalar subquery that evaluates an expression on the contract with the given key. */
+  /**
+   * Returns a scalar subquery that evaluates an expression on the contract row with the given key.
+   */
   static <T> Field<T> lookup(Field<T> expression, Field<Long> contractKey) {
     return field(select(expression).from(CONTRACT).where(CONTRACT.CONTRACT_KEY.eq(contractKey)));
   }

@@ -33,7 +33,9 @@ public final class ContractTable {
     return new Backlog(get(partition.contractKey()).name(), partition.scopeKey());
   }
 
-  /** Reads the contracts that are not cached yet. Works with any of the service roles. */
+  /**
+   * Reads the contracts that are not cached yet. Works with any of the library's database roles.
+   */
   public void read(Connection connection, Collection<Long> keys) throws SQLException {
     long[] unknown =
         keys.stream().mapToLong(Long::longValue).filter(key -> !rows.containsKey(key)).toArray();

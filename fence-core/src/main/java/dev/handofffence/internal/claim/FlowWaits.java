@@ -15,7 +15,8 @@ import java.util.concurrent.TimeUnit;
  *   <li>A <em>wait</em> says that a claim would get no jobs from some partitions, so that the
  *       worker does not keep trying.
  *   <li>A <em>restriction</em> says that a provider has a limit or has recently failed. Its jobs
- *       can be claimed, but are not prefetched, and their outcomes are recorded without delay.
+ *       can be claimed, but are not prefetched (claimed before they can start), and their outcomes
+ *       are recorded without delay.
  * </ul>
  *
  * <p>Only {@link #hasSeenProvider}, {@link #observe}, {@link #release} and the methods about
@@ -36,9 +37,10 @@ public final class FlowWaits {
   private static final long ALL_SCOPES = 0;
 
   /**
-   * The threshold of the default circuit breaker. Once this many sends of a contract have failed,
-   * the circuit may open as soon as they are recorded. The worker stops claiming until then,
-   * because each further job could be one more unknown effect.
+   * The threshold of the circuit breaker that a contract has by default if its sends cannot safely
+   * be repeated. Once this many such sends of a contract have failed, the circuit may open as soon
+   * as they are recorded. The worker stops claiming until then, because each further job could be
+   * one more unknown effect.
    */
   private static final int MAX_UNRECORDED_FAILURES = 5;
 
@@ -171,7 +173,7 @@ public final class FlowWaits {
     if (!hasFailed && !hasSeenProvider(partition.contractKey())) {
       return false; // no wait depends on this attempt
     }
-    // Only the first release since the last refresh has to wake the claim thread.
+    // Only the first release since the last refresh has to wake the thread that claims jobs.
     return released.add(partition) && (hasFailed || isRestricted(partition.contractKey()));
   }
 
@@ -217,7 +219,10 @@ public final class FlowWaits {
     awaitUnrecordedFailures(now);
   }
 
-  /** Makes the contracts wait that have {@link #MAX_UNRECORDED_FAILURES}, and no others. */
+  /**
+   * Makes each contract wait that has at least {@link #MAX_UNRECORDED_FAILURES} unrecorded
+   * failures, and ends this kind of wait for the other contracts.
+   */
   private void awaitUnrecordedFailures(long now) {
     waitUntil.keySet().removeIf(Failing.class::isInstance);
     unrecorded.values().removeIf(failure -> now - failure.at > MAX_RECORDING_NANOS);

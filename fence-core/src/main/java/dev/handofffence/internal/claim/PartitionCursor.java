@@ -13,8 +13,8 @@ public record PartitionCursor(Partition partition, long position) {
   public static final long FIRST = Long.MIN_VALUE;
 
   /**
-   * The position after the last job. A partition with this cursor supplies no job, unless a
-   * half-open circuit chooses one of its jobs as the probe.
+   * The position after the last job. A partition with this cursor supplies no job, unless a circuit
+   * breaker chooses one of its jobs as the probe.
    */
   public static final long END = Long.MAX_VALUE;
 

@@ -15,7 +15,10 @@ public record ProviderResponse(Claim claim, Kind kind, @Nullable Duration retryA
   public enum Kind {
     /** The provider accepted or rejected the request, which closes its circuit. */
     ANSWERED,
-    /** The send failed, but can safely be repeated. Only a declared circuit breaker counts it. */
+    /**
+     * The send failed, but can safely be repeated. A circuit breaker that the application has
+     * declared counts it, but the library's default one does not.
+     */
     FAILED,
     /** A send that cannot safely be repeated was ambiguous. Every circuit breaker counts it. */
     FAILED_UNREPEATABLE,

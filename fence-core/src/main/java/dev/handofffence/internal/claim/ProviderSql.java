@@ -22,11 +22,14 @@ final class ProviderSql {
 
   static final Param<String[]> MANIFEST = param("manifest", SQLDataType.CLOB.array());
 
-  /** The entries of the manifest that are not in effect. */
+  /** The entries of the worker's manifest whose settings the store has not adopted. */
   static final Field<String[]> NOT_IN_EFFECT =
       Routines.declareProviders(MANIFEST).as("not_in_effect");
 
-  /** Stores providers and assigns contracts to them. Must follow the preamble. */
+  /**
+   * Stores the providers of the {@link #MANIFEST}, and assigns contracts to them. Must follow a
+   * statement of {@link PreambleSql}, which locks the epoch.
+   */
   static final Statement DECLARE =
       Statement.ofRows(select(NOT_IN_EFFECT).where(StoreSql.isUsable()));
 
@@ -41,7 +44,10 @@ final class ProviderSql {
 
   static final ArrayTable<ProviderResponse> RESPONSES = BATCH.rows;
 
-  /** Updates holds and circuit breakers from the {@link #RESPONSES}. Must follow the preamble. */
+  /**
+   * Updates holds and circuit breakers from the {@link #RESPONSES}. Must follow a statement of
+   * {@link PreambleSql}, which also makes the jobs' scopes visible.
+   */
   static final Script RECORD_RESPONSES =
       Script.of(
           Statement.of(

@@ -9,15 +9,17 @@ import org.jspecify.annotations.Nullable;
  * @param states one state per outcome, in order; null if the outcome was not recorded, for example
  *     because the job was locked or the outcome is late. For each null, the caller must use {@link
  *     Leases#finishOne}
- * @param events the completion events that were claimed for the caller
+ * @param events the completion callbacks that were claimed for the caller to run
  */
 public record RecordedOutcomes(List<@Nullable NextState> states, List<ClaimedEvent> events) {
 
   /**
-   * The completion event of a success.
+   * The claimed completion event of a success, which is the record that its callback is due.
    *
    * @param outcome the index of the outcome in its batch
-   * @param serverStart the start time of the server that recorded the outcome
+   * @param revision the revision at which the job finished
+   * @param serverStart the start time of the server that recorded the outcome. It reveals a
+   *     failover between the outcome and its callback.
    */
   public record ClaimedEvent(int outcome, int revision, String serverStart) {}
 }

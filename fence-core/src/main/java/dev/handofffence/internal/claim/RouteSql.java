@@ -51,8 +51,9 @@ final class RouteSql {
       new ArrayTable<>(List.of(SCOPE_KEY, CONTRACT, DESTINATION, SAFETY, WINDOW));
 
   /**
-   * Writes the routes. Usually they are unchanged, so it skips those rows without locking them. It
-   * writes the others in the order of their keys, so that two workers cannot deadlock.
+   * Writes the routes. Most are usually unchanged, and the statement skips those without locking
+   * their rows. It writes the others in the order of their keys, so that two workers cannot
+   * deadlock.
    */
   static final Statement STORE = store();
 

@@ -12,7 +12,8 @@ import org.jooq.Field;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Counts the entries that a transaction reads from the queue's indexes, for a {@link ScanBudget}.
+ * Counts the entries that a transaction reads from the queue's indexes. {@link ScanBudget} uses the
+ * count to space out queries that have to pass many dead entries.
  */
 public final class ScanSql {
 

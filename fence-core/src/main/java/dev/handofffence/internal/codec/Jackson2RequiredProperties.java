@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * the parameters of constructors and factory methods. This deserializer extends the check to
  * setters, fields and builders.
  *
- * <p>A nullable Kotlin property is omitted if it is null, so it is read as null if it is absent,
- * whatever its default value.
+ * <p>The codec omits a nullable Kotlin property whose value is null. If such a property is absent,
+ * it is therefore read as null, and not as its default value.
  */
 final class Jackson2RequiredProperties extends DelegatingDeserializer {
 

@@ -8,7 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Why a result was changed or dropped.
+ * Why the result of a successful job could not be stored as it was, and was changed or dropped
+ * instead.
  *
  * @param code the code for the history of an attempt
  * @param reason sentences that name types and properties, but never a value. They need no
@@ -27,7 +28,7 @@ public record ResultDefect(Class<?> type, boolean isDropped, String code, String
     LOG.warn("Job {}: {} {}", workId, Problem.RESULT_INVALID.code(), description());
   }
 
-  /** Logs the defect of an outcome that matches no job. */
+  /** Like {@link #log}, for the result of a reported outcome that matches no job. */
   public void logWithoutJob(String contract) {
     LOG.warn("Outcome for {}: {} {}", contract, Problem.RESULT_INVALID.code(), description());
   }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * exists only after its effect, so it is kept if it can be read back at all.
  *
  * @param bytes null if there is no result, or it is dropped
- * @param defect null if the result is stored as it is
+ * @param defect why the result was changed or dropped; null if it is stored as it is
  */
 @SuppressWarnings("ArrayRecordComponent") // The array is never modified or compared.
 public record ResultEncoding(byte @Nullable [] bytes, @Nullable ResultDefect defect) {
@@ -40,7 +40,10 @@ public record ResultEncoding(byte @Nullable [] bytes, @Nullable ResultDefect def
     }
   }
 
-  /** Drops a result because of an exception, whose message may quote it. */
+  /**
+   * Drops a result because of an exception. The exception's message is left out, because it may
+   * quote the result.
+   */
   public static ResultEncoding failed(Object result, Throwable failure) {
     return unencodable(result, Failures.describe(failure) + ".");
   }

@@ -67,7 +67,11 @@ public final class SendersSql {
     return isTrue(condition(isPooledAndLive).or(Routines.hasSession(worker)));
   }
 
-  /** Selects the rows for {@link #sender} of the job that has the given permits and key. */
+  /**
+   * Selects the rows for {@link #sender} of the job that has the given permits and key. They cover
+   * the workers of its ambiguous attempts, and those whose heartbeat lists the job as overdue,
+   * which means that they still run it without a lease.
+   */
   public static Select<?> ofJob(Condition isOwnPermit, Field<UUID> providerKey) {
     Table<?> senders =
         select(PERMIT.LEASE_OWNER.as(ID))

@@ -18,9 +18,9 @@ import java.util.function.Predicate;
 final class BackPressure {
 
   /**
-   * The lowest limit on outstanding jobs, per executor slot. A job is also outstanding while its
-   * outcome waits to be written and while its callback is queued, so a limit of one job per slot
-   * would leave executors idle.
+   * The lowest limit on outstanding jobs, per executor slot, that is, per attempt that the worker
+   * can run at once. A job is also outstanding while its outcome waits to be written and while its
+   * callback is queued, so a limit of one job per slot would leave executors idle.
    */
   private static final double JOBS_PER_EXECUTOR_SLOT = 2.5;
 
@@ -126,6 +126,7 @@ final class BackPressure {
   /**
    * Creates the limits of one worker.
    *
+   * @param callbackSlots how many calls of callbacks can run at once
    * @param acceptsBatches whether the callback of the named contract takes several jobs
    */
   BackPressure(
@@ -213,7 +214,7 @@ final class BackPressure {
   }
 
   /**
-   * Returns the room for the next claim.
+   * Returns how many jobs of each backlog the next claim may take.
    *
    * @param attempts the backlog of each unrecorded attempt whose contract has a callback
    */

@@ -7,9 +7,10 @@ import org.jooq.tools.jdbc.DefaultConnection;
 
 /**
  * The connection behind a completion callback's {@code tx}, which refuses to commit or roll back.
- * The transaction has deleted the completion event. If the callback rolled back and then wrote
- * again, those writes would commit while the event stayed, and so be repeated on every retry.
- * Unlike a handoff, a callback has no final checks that could notice that.
+ * The transaction has already deleted the completion event, the row that makes the callback due. If
+ * the callback rolled back and then wrote again, those writes would commit while the event stayed,
+ * and so be repeated on every retry. Unlike a handoff, a callback has no final checks that could
+ * notice that.
  */
 final class CallbackConnection extends DefaultConnection {
 
@@ -35,7 +36,7 @@ final class CallbackConnection extends DefaultConnection {
   }
 
   private static FenceException refused() {
-    return CallersTransaction.required(
+    return CallersTransaction.unusable(
         "A completion callback must not commit or roll back its transaction. Throw an exception, or use a savepoint.");
   }
 }

@@ -18,15 +18,17 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A completion event that this worker has claimed in order to run its callback.
+ * A completion event is the stored record that a job's completion callback is due. This is one that
+ * the worker has claimed in order to run the callback.
  *
  * @param call describes the call of the callback. Its attempt number counts the event's claims.
  * @param revision the revision at which the job finished
- * @param jobVersion the job's version at the time of the claim; see {@link CompletionSql}
+ * @param jobVersion a value that shows whether the job has changed since the claim; see {@link
+ *     CompletionSql}
  * @param job null if the event must be deleted without a callback, because the job has finished
  *     again
  * @param batchLimit the size of the largest batch that the event may join
- * @param queuedAt {@link System#nanoTime()} when the event began to wait for a slot
+ * @param queuedAt {@link System#nanoTime()} when the event began to wait for its turn to run
  */
 record CompletionEvent(
     EventBacklog backlog,
@@ -40,7 +42,10 @@ record CompletionEvent(
   /** The maximum number of jobs in one call of a batch callback. */
   static final int MAX_BATCH_SIZE = 64;
 
-  /** The events of a {@link Backlog} that share a contract key, which is how they are claimed. */
+  /**
+   * The events of a {@link Backlog} whose jobs have the same contract row. Events are claimed per
+   * such group.
+   */
   record EventBacklog(String contract, long contractKey, long scopeKey) {
     Backlog ofJobs() {
       return new Backlog(contract, scopeKey);
@@ -67,7 +72,10 @@ record CompletionEvent(
       return false;
     }
 
-    /** Whether the event's previous claim has led to neither a commit nor an error. */
+    /**
+     * Whether the event's previous claim has led to neither a commit nor an error, as after a
+     * crash.
+     */
     default boolean followsUnfinishedCall() {
       return false;
     }

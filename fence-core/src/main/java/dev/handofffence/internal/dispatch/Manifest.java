@@ -24,12 +24,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A worker's manifest: the providers and schedules that its code declares (protocol, "Manifests").
- * Each entry is a kind, a name and a definition, separated by spaces, such as {@code contract
- * charge stripe}.
+ * Each entry is a kind, a name and a value, separated by spaces, such as {@code contract charge
+ * stripe}.
  *
- * <p>This class stores the entries about providers. While a live worker lists another definition,
- * as in a rolling deployment, the store keeps that one. This class then tries again later, and
- * reports the entries that are not in effect. Only {@link #issue} is thread-safe.
+ * <p>This class stores the entries about providers. While a live worker lists another value for the
+ * same name, as in a rolling deployment, the store keeps that one. This class then tries again
+ * later, and reports the entries that are not in effect. Only {@link #issue} is thread-safe.
  */
 public final class Manifest {
   private static final Logger LOG = LoggerFactory.getLogger(Manifest.class);
@@ -98,8 +98,8 @@ public final class Manifest {
   }
 
   /**
-   * Stores the providers and the handlers if that is due, and logs a new disagreement. Call before
-   * a claim.
+   * Stores the providers, and which contracts have a reconciler or a completion callback, if that
+   * is due, and logs a new disagreement. Call before a claim.
    */
   void update(StoreConnection runtime) throws SQLException {
     if (nextCheckAt - System.nanoTime() <= 0 && !providerEntries.isEmpty()) {

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  *     scanned partitions without due jobs are considered.
  * @param isComplete whether the scan reached the last partition; if false, the next poll continues
  *     the scan
- * @param scopesToUnblock the scopes to pass to {@code Reviews.unblock}
+ * @param scopesToUnblock the keys of the scopes in which a job is still blocked by its ordering
+ *     key, although the job before it has finished; see {@code Reviews.unblock}
  * @param needsPromotion whether a deferred job is due or nearly due; see {@code Leases.promote}
  */
 public record PollResult(

@@ -103,7 +103,10 @@ final class PollSql {
    */
   static final Statement POLL = poll();
 
-  /** Returns the scopes in which a job is still blocked although it is next in order. */
+  /**
+   * Returns the scopes in which a job is still blocked, although the previous job with its ordering
+   * key has finished.
+   */
   static final Statement POSTPONED =
       Statement.ofRows(
           select(DUE_UNBLOCK.SCOPE_KEY)
@@ -117,7 +120,7 @@ final class PollSql {
   /**
    * Returns the jobs with an expired lease, the ready jobs whose deadline or idempotency window has
    * passed, the leased jobs that have not been reviewed since a failover, and the unmatched facts
-   * that are due.
+   * whose job is due to be searched for again.
    */
   static final Statement OVERDUE = overdue();
 

@@ -27,7 +27,7 @@ final class PollTimer {
   private long nextPollAt;
   private @Nullable Duration nextDueIn;
 
-  /** Whether jobs may exist in partitions that the scheduler does not know. */
+  /** Whether jobs may exist in partitions that the worker does not know. */
   private boolean needsPoll;
 
   PollTimer(long now) {
@@ -55,7 +55,7 @@ final class PollTimer {
     this.nextDueIn = nextDueIn;
   }
 
-  /** Notes that the scan budget has not allowed a poll. */
+  /** Notes that a poll was put off, because the recent ones have read too many index entries. */
   void postponed() {
     needsPoll = true;
     nextDueIn = null;
@@ -65,7 +65,8 @@ final class PollTimer {
    * Notes a claim, and demands a poll if the claim has found or skipped jobs. If it has found some,
    * more may have arrived elsewhere in the meantime.
    *
-   * @param skippedJobs whether it started at a cursor, and so may have missed older jobs
+   * @param skippedJobs whether it began its search at the last claimed job instead of the start of
+   *     a partition, and so may have missed older jobs
    */
   void claimed(boolean foundJobs, boolean skippedJobs) {
     needsPoll |= foundJobs || skippedJobs;
@@ -76,7 +77,10 @@ final class PollTimer {
     return needsPoll;
   }
 
-  /** Returns the time from the last poll until a job is due, or {@link Long#MAX_VALUE}. */
+  /**
+   * Returns the time from the last poll until a job is due, or {@link Long#MAX_VALUE} if no such
+   * job is known.
+   */
   long nanosUntilNextJob() {
     return nextDueIn == null ? Long.MAX_VALUE : nextDueIn.toNanos();
   }

@@ -36,7 +36,10 @@ final class ReviewBacklog {
 
   private final StoreIdentity store;
 
-  /** Where each scan continues, unless it has reached the end. */
+  /**
+   * The group after which each scan continues. A scan that has reached the end has no entry, and
+   * starts again at {@link #START}.
+   */
   private final Map<Statement, Group> cursors = new HashMap<>();
 
   ReviewBacklog(StoreIdentity store) {
@@ -73,7 +76,8 @@ final class ReviewBacklog {
     for (Statement scan : SCANS) {
       Rows rows = results.of(scan);
       pool.addAll(rows);
-      // A scan that has visited as many groups as it may continues after the last of them.
+      // One query visits at most POOL_SIZE groups. If it has reached that limit, the next query
+      // continues after the last of them.
       rows.stream()
           .filter(row -> row.get(ReviewSql.STEP) == ReviewSql.POOL_SIZE)
           .forEach(row -> cursors.put(scan, group(row)));

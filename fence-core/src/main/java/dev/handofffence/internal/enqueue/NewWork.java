@@ -39,7 +39,9 @@ public record NewWork(
   /**
    * Returns the job as it is stored, which is encrypted if the store is. The provider key is
    * normally derived from the payload's fingerprint, so anybody could test a guess of the payload
-   * against it. With encryption, it is therefore derived again from the keyed fingerprint.
+   * against it. With encryption, the stored fingerprint also depends on a secret key, and the
+   * provider key is derived again from that one. A provider key that was set with {@link
+   * #withProviderKey} stays as it is.
    */
   public NewWork sealed(StoreIdentity store) {
     StoreCipher cipher = store.cipher();

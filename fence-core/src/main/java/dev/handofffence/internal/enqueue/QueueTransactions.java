@@ -51,8 +51,8 @@ public record QueueTransactions(
 
   /**
    * Changes rows of one scope atomically, in the caller's transaction or else in a new one. First
-   * acquires the epoch lock and the scope lock, and checks the store's schema version, ID and
-   * epoch.
+   * acquires the shared advisory locks that keep the epoch from being rotated and the scope from
+   * being disabled, and checks the store's schema version, ID and epoch.
    *
    * @param change must lock the rows that it depends on, and may be called again after a deadlock
    */
@@ -82,12 +82,12 @@ public record QueueTransactions(
   private void requireOpenTransaction(Connection connection) throws SQLException {
     CallersTransaction.require(connection);
     if (jooq != null && !CallersTransaction.isPinned(jooq, connection)) {
-      throw CallersTransaction.required(
+      throw CallersTransaction.unusable(
           "The Configuration is not bound to a transaction. Pass the one that"
               + " transaction(tx -> ...) provides, not the outer one.");
     }
     if (isExplicit() && context.transactions().isOutsideTransaction(connection)) {
-      throw CallersTransaction.required(
+      throw CallersTransaction.unusable(
           "The connection's transaction has completed or was never started, so the write"
               + " would be lost. Start a new transaction.");
     }
@@ -101,7 +101,7 @@ public record QueueTransactions(
               jooq != null ? jooq : context.transactions().current().orElseThrow(), statements);
     } catch (SQLException e) {
       throw READ_ONLY_SQLSTATE.equals(e.getSQLState())
-          ? CallersTransaction.required("the transaction is read-only")
+          ? CallersTransaction.unusable("the transaction is read-only")
           : SqlFailure.ofStatement(operation, e);
     }
   }

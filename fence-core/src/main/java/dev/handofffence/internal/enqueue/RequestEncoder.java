@@ -65,12 +65,16 @@ final class RequestEncoder {
         request.description().map(text -> text.getBytes(StandardCharsets.UTF_8)).orElse(null));
   }
 
+  /**
+   * Returns the values of the request's contract row. They are taken from the last request if that
+   * had the same contract and retry policy.
+   */
   @SuppressWarnings("ReferenceEquality") // an equal but distinct object is only a cache miss
   private ContractSettings settings(WorkRequest<?, ?> request) {
     WorkContract<?, ?> contract = request.contract();
     RetryPolicy retry = request.retryPolicy().orElse(contract.retryPolicy());
     ContractSettings settings = lastSettings;
-    if (settings == null || settings.definition() != contract || settings.retry() != retry) {
+    if (settings == null || settings.contract() != contract || settings.retry() != retry) {
       settings = ContractSettings.of(contract, retry);
       lastSettings = settings;
     }

@@ -1,7 +1,7 @@
 /**
  * Encodes requests and inserts jobs, in the transaction of the application or in batches. It also
- * holds the queue's transactions and listeners. Changes to an existing job belong in {@code
- * command} or {@code claim}.
+ * has the classes that choose the transaction for a call of the queue, and that notify the
+ * application's listeners. Changes to an existing job belong in {@code command} or {@code claim}.
  */
 @NullMarked
 package dev.handofffence.internal.enqueue;

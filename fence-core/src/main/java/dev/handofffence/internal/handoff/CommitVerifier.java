@@ -100,8 +100,8 @@ public final class CommitVerifier {
 
   /**
    * Looks up the handoff record, and returns empty if it is missing. If the record exists but the
-   * permit is no longer admitted, the claim has ended. The result is then {@code UNKNOWN}, which
-   * prevents the send.
+   * permit has left its initial state, {@code admitted}, the claim has ended. The result is then
+   * {@code UNKNOWN}, which prevents the send.
    */
   private Optional<TransactionOutcome> recordedOutcome(
       Connection connection, Claim claim, HandoffDecision handoff) throws SQLException {

@@ -39,7 +39,7 @@ final class Endpoints {
    * worker calls this method before the executor starts, because requesting a second connection
    * during a handoff could exhaust the pool.
    *
-   * @throws FenceException DUR103 if no connection is available
+   * @throws FenceException {@link Problem#STORE_UNAVAILABLE} if no connection is available
    */
   void discover() {
     if (!discovered) { // every attempt calls this, so avoid the monitor
@@ -62,7 +62,7 @@ final class Endpoints {
   /**
    * Checks the connection's URL without a round trip.
    *
-   * @throws FenceException DUR115 if the endpoint is not allowed
+   * @throws FenceException {@link Problem#STORE_MISMATCH} if the endpoint is not allowed
    */
   void require(Connection connection) throws SQLException {
     String url = connection.getMetaData().getURL();

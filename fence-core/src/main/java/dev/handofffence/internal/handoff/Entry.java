@@ -8,8 +8,9 @@ enum Entry {
    */
   FULL,
   /**
-   * Accepts only a current claim for which nobody competes ({@link ShortEntrySql}). The transaction
-   * was begun for this call. If the call fails, the transaction is rolled back as a whole.
+   * Never waits, and succeeds only if the claim is current and nobody competes for its job ({@link
+   * ShortEntrySql}). The transaction was begun for this call. If the call fails, the transaction is
+   * rolled back as a whole.
    */
   SHORT
 }

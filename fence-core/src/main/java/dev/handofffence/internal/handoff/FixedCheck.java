@@ -4,8 +4,9 @@ import dev.handofffence.SendCheck;
 import dev.handofffence.SendRefusedException;
 
 /**
- * The send check for an HTTP request that is made outside the send of a handoff (protocol section
- * 8). Its answer is fixed: an exempt or idempotent request passes, and any other is refused.
+ * The {@link SendCheck} that an HTTP client gets for a request outside the provider call of a
+ * handoff (protocol section 8). No handoff authorizes such a request, so the answer is fixed: it
+ * passes if it is idempotent or runs inside {@link SendCheck#exempt}, and is refused otherwise.
  */
 enum FixedCheck implements SendCheck {
   PASSES,

@@ -105,8 +105,9 @@ final class HandoffSessionSql {
 
   /**
    * Returns the value of {@code durable.scopes} that makes only the claim's scope visible to
-   * row-level security. PostgreSQL ignores the spaces. They reveal whether the callback has
-   * assigned the same scope again.
+   * row-level security. The spaces make no difference when the value is read as an array. If the
+   * callback sets the same scope itself, its value has no spaces, so the fence can tell that the
+   * setting was assigned.
    */
   static String scopesOf(Claim claim) {
     return "{ " + claim.scopeKey() + " }";

@@ -6,8 +6,9 @@ import java.lang.invoke.MethodHandles.Lookup;
 import java.util.Objects;
 
 /**
- * The factory for invocations. Only the worker may use it, so that application code cannot create a
- * valid fence (protocol section 6).
+ * Creates an {@link Invocation}, which is one call of an executor together with its fence. Only the
+ * worker may use this class, so that application code cannot create a valid fence (protocol section
+ * 6).
  *
  * <p>On the module path, this package is not exported. On the class path, the worker proves its
  * identity by passing its own {@link Lookup}, which other code can obtain only through reflection.

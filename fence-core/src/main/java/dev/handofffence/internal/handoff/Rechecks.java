@@ -16,17 +16,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the store on behalf of a worker's delayed sends (protocol section 8). Thread-safe.
+ * Asks the store whether a handoff still authorizes its send, when that send has been delayed since
+ * the commit, as by a GC pause (protocol section 8). Thread-safe.
  *
- * <p>The queries borrow from the pool, because the connections that a worker holds renew its
- * leases. They run on their own threads, because JDBC cannot limit the wait for a pooled
- * connection.
+ * <p>The queries borrow from the pool, so that they cannot delay lease renewal on the connections
+ * that the worker holds. They run on their own threads, because JDBC cannot limit the wait for a
+ * pooled connection.
  */
 public final class Rechecks {
 
   private static final Logger LOG = LoggerFactory.getLogger(Rechecks.class);
 
-  /** How often a waiting sender looks at its limits, and repeats a query that has failed. */
+  /**
+   * How often a sender checks whether to keep waiting for the answer, and repeats a query that has
+   * failed.
+   */
   private static final Duration INTERVAL = Duration.ofMillis(100);
 
   private final DataSource runtime;
@@ -39,7 +43,11 @@ public final class Rechecks {
     this.threads = Threads.pool("recheck", maxConnections);
   }
 
-  /** Implements {@link Recheck}. */
+  /**
+   * Implements {@link Recheck}. Returns why the handoff no longer authorizes a send, or empty if it
+   * still does. If {@code keepsWaiting} turns false before the store has answered, returns {@link
+   * Problem#STORE_UNAVAILABLE}.
+   */
   public Optional<Problem> refusal(Claim claim, long handoffId, BooleanSupplier keepsWaiting) {
     Question question = new Question(claim, handoffId, keepsWaiting);
     while (keepsWaiting.getAsBoolean()) {

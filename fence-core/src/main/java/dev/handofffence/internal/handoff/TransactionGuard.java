@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Aborts a transaction that the library has begun if it is still open five seconds after its
- * attempt was canceled. Unlike the fence's own guard, this one also covers the commit and the
- * rollback. Thread-safe.
+ * attempt was canceled. The fence cancels only its own statements, whereas this class also covers
+ * the commit and the rollback. Thread-safe.
  */
 final class TransactionGuard implements AutoCloseable {
 

@@ -36,7 +36,7 @@ public final class AutocommitConnection {
         source,
         operation,
         connection -> {
-          ConnectionModes.requireReadCommitted(connection, CallersTransaction::required);
+          ConnectionModes.requireReadCommitted(connection, CallersTransaction::unusable);
           return action.apply(connection);
         });
   }
@@ -50,7 +50,7 @@ public final class AutocommitConnection {
     boolean isAutocommit = true;
     try {
       requireSupportedServer(connection);
-      ConnectionModes.requireSupportedDriver(connection, CallersTransaction::required);
+      ConnectionModes.requireSupportedDriver(connection, CallersTransaction::unusable);
       isAutocommit = connection.getAutoCommit();
       if (!isAutocommit) {
         requireNoPendingWrites(connection);
@@ -85,7 +85,7 @@ public final class AutocommitConnection {
     if (connection.isWrapperFor(BaseConnection.class)
         && connection.unwrap(BaseConnection.class).getTransactionState() != TransactionState.IDLE
         && TransactionIdSql.hasWritten(connection)) {
-      throw CallersTransaction.required(
+      throw CallersTransaction.unusable(
           "The DataSource returned a connection with uncommitted changes. Pass that transaction"
               + " to in(), or give the library the pool instead of a transaction-aware proxy.");
     }

@@ -57,17 +57,17 @@ public final class CallbackTransaction implements AutoCloseable {
 
   private void requireUsable() {
     if (!Thread.currentThread().equals(owner)) {
-      throw CallersTransaction.required(
+      throw CallersTransaction.unusable(
           "A callback's tx, and the records that it has fetched, can run statements only on the"
               + " callback's thread and until the callback returns. Run the statement in the"
               + " callback, or use another transaction.");
     }
     if (driver.getTransactionState() == TransactionState.IDLE) {
-      throw CallersTransaction.required(
+      throw CallersTransaction.unusable(
           "The callback's transaction has ended. A callback must not commit or roll back.");
     }
     if (!driver.equals(driverOf(connection))) {
-      throw CallersTransaction.required(
+      throw CallersTransaction.unusable(
           "The callback's connection is a proxy that now leads to another transaction.");
     }
   }

@@ -27,7 +27,7 @@ public final class CallersTransaction {
   public static Connection acquire(Configuration transaction) {
     Connection connection = transaction.connectionProvider().acquire();
     if (connection == null) {
-      throw required("the Configuration has no connection");
+      throw unusable("the Configuration has no connection");
     }
     return connection;
   }
@@ -53,27 +53,30 @@ public final class CallersTransaction {
   }
 
   /**
-   * Validates the connection without a round trip.
+   * Checks, without a round trip, that the connection is open, is neither read-only nor in
+   * autocommit mode, and has supported driver options.
    *
-   * @throws FenceException DUR101 if there is no read-write transaction, or if a driver option is
-   *     unsupported
+   * @throws FenceException {@link Problem#TRANSACTION_REQUIRED} if one of these checks fails
    */
   public static void require(Connection connection) {
     try {
       if (connection.isClosed()) {
-        throw required("the connection is closed");
+        throw unusable("the connection is closed");
       }
       if (connection.getAutoCommit()) {
-        throw required("the connection is in autocommit mode");
+        throw unusable("the connection is in autocommit mode");
       }
-      ConnectionModes.requireSupportedDriver(connection, CallersTransaction::required);
+      ConnectionModes.requireSupportedDriver(connection, CallersTransaction::unusable);
     } catch (SQLException e) {
       throw SqlFailure.ofStatement("Checking the transaction", e);
     }
   }
 
-  /** Creates the exception for a missing or unsuitable transaction (DUR101). */
-  public static FenceException required(String detail) {
+  /**
+   * Creates, but does not throw, the {@link Problem#TRANSACTION_REQUIRED} exception for a missing
+   * or unsuitable transaction.
+   */
+  public static FenceException unusable(String detail) {
     return new FenceException(Problem.TRANSACTION_REQUIRED, detail);
   }
 }

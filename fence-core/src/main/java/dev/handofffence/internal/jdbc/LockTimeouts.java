@@ -7,7 +7,7 @@ import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jooq.exception.DataAccessException;
 
-/** Translates PostgreSQL lock timeouts to {@link Problem#COMMAND_IN_PROGRESS} (DUR118). */
+/** Translates PostgreSQL lock timeouts to {@link Problem#COMMAND_IN_PROGRESS}. */
 public final class LockTimeouts {
 
   /** The SQLSTATE of a lock timeout. */

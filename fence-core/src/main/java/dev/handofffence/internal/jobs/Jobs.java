@@ -33,8 +33,9 @@ import org.slf4j.LoggerFactory;
  * {@link #write} it in one transaction. The other is to read it without a lock and then call {@link
  * #writeIfUnchanged}, which holds no lock between round trips.
  *
- * <p>The caller's transaction must hold the epoch lock, have checked for a failover, and have made
- * the jobs' scopes visible to row-level security.
+ * <p>The caller's transaction must hold the shared epoch lock, which keeps the epoch from being
+ * rotated. It must also have checked for a failover, and made the jobs' scopes visible to row-level
+ * security.
  */
 public final class Jobs {
   private static final Logger LOG = LoggerFactory.getLogger(Jobs.class);
@@ -93,7 +94,10 @@ public final class Jobs {
     return found(results).values().stream().findAny();
   }
 
-  /** Returns the change that a cause makes to a job, with a random jitter. */
+  /**
+   * Returns the change that a cause, such as a webhook or an attempt's exit, makes to a job. A
+   * retry delay gets a random jitter.
+   */
   public static Change change(Job job, Cause cause, Change.@Nullable Audit audit) {
     return Transition.of(job, cause, audit, ThreadLocalRandom.current().nextDouble());
   }

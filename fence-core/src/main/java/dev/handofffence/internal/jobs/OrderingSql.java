@@ -24,9 +24,10 @@ import java.util.stream.Stream;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Adds jobs to their ordering keys in commit order (protocol section 4). {@link JobSql} unblocks
- * the next job when one finishes. Neither changes a job's state or effect, and jobs without a key
- * need no statement.
+ * Jobs with the same <em>ordering key</em> run one at a time, in the order in which they were
+ * committed (protocol section 4). This class appends jobs to the sequence of their key, and {@link
+ * JobSql} unblocks the next job when one finishes. Neither changes a job's state or effect, and
+ * jobs without a key need no statement.
  */
 public final class OrderingSql {
 
@@ -71,7 +72,7 @@ public final class OrderingSql {
     return jobs.isEmpty() ? roundTrip : roundTrip.add(LOCK_KEYS, binds(jobs));
   }
 
-  /** Puts the jobs at the end of their keys, in list order. Must follow the jobs' writes. */
+  /** Puts each job behind the others with its key, in list order. Must follow the jobs' writes. */
   public static RoundTrip append(RoundTrip roundTrip, List<OrderedJob> jobs) {
     return jobs.isEmpty() ? roundTrip : roundTrip.add(APPEND, binds(jobs));
   }

@@ -34,9 +34,10 @@ record Retries(List<Request> attempts) {
   /**
    * Whether a success has replaced a rejection. The bank declines payment A, an operator retries
    * the job, and the bank answers that A is now paid. The two answers do not contradict each other,
-   * so the effect is yes. This needs an earlier attempt that has named A. Otherwise a webhook's
-   * decline of A may have been about the very try that is now reported as paid. Keeping an accepted
-   * A open on such a doubt is safe, but saying "yes" is not, so the success is disputed.
+   * so the effect is yes. This applies only if an earlier attempt was answered with A. Otherwise a
+   * webhook's decline of A may have been about the very try that is now reported as paid. The
+   * success is then disputed. That is stricter than {@link #haveReopened}, because wrongly keeping
+   * an operation open is safe, whereas a wrong "yes" is not.
    *
    * <p>It stays yes if a webhook rejects A again, because that may be a copy of the first decline.
    * {@code lifecycle} raises a conflict instead, and only a reversal or an operator can take the
@@ -89,7 +90,9 @@ record Retries(List<Request> attempts) {
     return rejection.revision() < accepted.endedAt() && webhookCanPrecede(rejection, accepted);
   }
 
-  /** Whether an attempt took the operation up after it had been rejected for an earlier one. */
+  /**
+   * Whether an attempt took the operation up again after the try of an earlier attempt had failed.
+   */
   private boolean followsRejection(Request attempt) {
     return any(attempts, each -> each.generation() < attempt.generation() && mustHaveFailed(each));
   }

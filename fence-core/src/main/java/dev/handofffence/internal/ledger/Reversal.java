@@ -8,7 +8,8 @@ import java.util.List;
  * paid, and has come back.
  *
  * @param hasSingleOrigin whether some request can have created the operation, and no second
- *     operation can have come from those requests. A loss counts as one call for this.
+ *     operation can have come from those requests. A loss counts as one call here, although it can
+ *     stand for several attempts.
  */
 public record Reversal(Fact report, boolean hasSingleOrigin) {
 

@@ -5,16 +5,17 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
 /**
- * A settlement report whose lines are among the facts of their jobs. It is said to list every
- * operation of its contracts between the two times.
+ * A settlement report whose lines have been recorded as facts of their jobs. The operator vouches
+ * that it lists every operation of its contracts between {@code from} and {@code to}.
  *
  * @param failoverNo the latest failover before the first line was recorded; 0 if there was none
  */
 public record AppliedReport(Instant from, Instant to, int failoverNo) {
 
   /**
-   * How long before a loss interval a report must begin. The store still knows the payments of that
-   * time, so it notices if the file lacks them.
+   * How long a report must begin before a failover's <em>loss interval</em>, the period in which
+   * claims may have been lost. The store still knows the payments of that earlier time, so it
+   * notices if the report is incomplete.
    */
   private static final Duration OVERLAP = Duration.ofHours(1);
 

@@ -50,8 +50,9 @@ record Duplicates(Ledger ledger) {
   }
 
   /**
-   * The bank answers every request that has the same key with the same payment. Two attempts that
-   * report just "paid" are therefore one payment, unless they have brought back different results.
+   * The bank answers every request that has the same idempotency key with the same payment. Two
+   * attempts that report just "paid" are therefore one payment, unless they have brought back
+   * different results.
    */
   private static int countWithAKey(List<Operation> named, List<Operation> unnamed) {
     List<byte[]> results =
@@ -63,9 +64,10 @@ record Duplicates(Ledger ledger) {
   }
 
   /**
-   * Without a key, each attempt makes a payment of its own. But if an attempt reports just "paid"
-   * and a webhook reports payment A, that is the ordinary case of one payment. So each reference
-   * that no attempt has named is paired with a success without a reference, if one is left.
+   * Without an idempotency key, each attempt makes a payment of its own. But if an attempt reports
+   * just "paid" and a webhook reports payment A, that is the ordinary case of one payment. So each
+   * reference that no attempt has named is paired with a success without a reference, if one is
+   * left.
    */
   private static int countWithoutAKey(List<Operation> named, List<Operation> unnamed) {
     int namedByAttempts = only(named, Operation::isOfAttempt).size();
@@ -74,8 +76,9 @@ record Duplicates(Ledger ledger) {
   }
 
   /**
-   * A key or an idempotent effect protects only among requests with one destination. Two attempts
-   * that have paid from different bank accounts have paid twice, although they had the same key.
+   * Whether all requests have the given safety and the same destination. An idempotency key or an
+   * idempotent effect prevents a duplicate only at one destination. Two attempts that have paid
+   * from different bank accounts have paid twice, although they had the same key.
    */
   boolean allRequestsAre(ProviderSafety safety) {
     List<Request> all = requests();
@@ -98,8 +101,9 @@ record Duplicates(Ledger ledger) {
 
   /**
    * Whether the selected operations are a duplicate, and include an effect that the earlier ledger
-   * did not select. Comparing the totals would not do. If a statement returns the duplicate B and
-   * lists a new duplicate C, there are two payments as before, but nobody has been told of C.
+   * did not select. Comparing the totals would not do. If a settlement report shows the duplicate B
+   * as reversed and lists a new duplicate C, there are two payments as before, but nobody has been
+   * told of C.
    */
   private boolean hasMore(Duplicates before, Function<Duplicates, List<Operation>> selection) {
     List<Operation> now = selection.apply(this);
@@ -147,9 +151,10 @@ record Duplicates(Ledger ledger) {
    * call has timed out and a webhook reports a payment, it is that call's payment, and there is no
    * second one.
    *
-   * <p>An attempt that the reconciler has ruled out is normally no rival. But suppose that the
-   * reconciler's lookups have missed the second attempt too, and a payment is then reported. That
-   * shows that the lookups overlook payments, so the first attempt may have paid as well.
+   * <p>An attempt that the reconciler has ruled out normally does not count as such another
+   * attempt. But suppose that the reconciler's lookups have found nothing for the later, open
+   * attempt either, and a payment is then reported. That shows that the lookups overlook payments,
+   * so the first attempt may have paid as well.
    */
   private boolean hasRival(Request open) {
     boolean doubtsReconciler =

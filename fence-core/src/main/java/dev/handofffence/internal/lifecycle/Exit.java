@@ -32,8 +32,9 @@ public enum Exit {
   /** This worker cannot decode the payload or create the executor. */
   UNAVAILABLE(Fact.Kind.NOT_SENT, Retry.WITHOUT_USING_AN_ATTEMPT),
   /**
-   * The worker stalled before its call, and then did not send, because the send time limit had
-   * passed or the store no longer allowed it. The job is retried as after a lost lease.
+   * The worker stalled before its call, and then did not send, because the contract's limit on the
+   * time between handoff and send had passed, or the store no longer allowed it. The job is retried
+   * as after a lost lease.
    */
   SEND_EXPIRED(Fact.Kind.NOT_SENT, Retry.AFTER_LOSS),
   /**

@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  */
 public record LookupStart(Instant at, long revision, @Nullable String operation) {
 
-  /** The refusals of a finding that only mean that the job has changed during the call. */
+  /**
+   * A reconciler's answer is applied like an operator's command, and can be refused like one. These
+   * refusals only mean that the job has changed during the call.
+   */
   private static final Set<Problem> JOB_CHANGED =
       Set.of(Problem.WORK_TERMINAL, Problem.REVISION_CONFLICT, Problem.IDEMPOTENCY_CONFLICT);
 
@@ -27,10 +30,11 @@ public record LookupStart(Instant at, long revision, @Nullable String operation)
   }
 
   /**
-   * Whether a success that was refused as a finding still counts, like a webhook. A payment stays
-   * paid if the customer has canceled its job during the lookup. The success of the operation that
-   * the reconciler was given also counts if the job needs an operator, for example because of
-   * another open request.
+   * Whether a success that the reconciler has found must still be recorded, like a webhook, after
+   * the command that would resolve the job with it was refused. That is so if the job has merely
+   * changed: a payment stays paid even if the customer has canceled its job during the lookup. It
+   * is also so if the reconciler was asked about a specific operation, and the refusal says that
+   * the job needs an operator, for example because of another open request.
    */
   public boolean keepsSuccess(Problem refusal) {
     return JOB_CHANGED.contains(refusal)

@@ -15,8 +15,10 @@ import org.jspecify.annotations.Nullable;
  * from a payment's absence that it was not made, so the report must show no sign of being
  * incomplete. {@link Preconditions#releaseRefusal} then decides about each job.
  *
- * <p>These checks cannot prove that a report is complete. If a file ends within the loss interval
- * and its period claims more, the store knows no payment by which it could tell.
+ * <p>These checks cannot prove that a report is complete. The <em>loss interval</em> of a failover
+ * is the period whose claims it may have lost. If a report's lines stop within that interval
+ * although its stated period is longer, the store cannot notice, because it no longer knows the
+ * payments of that time.
  *
  * @param failovers every failover of the store, newest first
  * @param missingPayments how many successes the report lacks, not counting acknowledged ones
@@ -52,8 +54,11 @@ public record ReportRule(
   /**
    * The report must cover the loss interval of every unacknowledged failover. Suppose that nobody
    * has dealt with Monday's failover, and there is another one on Thursday. Thursday's record says
-   * nothing about the payouts that Monday's failover has lost. An acknowledged failover can be
-   * years old, so only its own remaining jobs are refused.
+   * nothing about the payouts that Monday's failover has lost.
+   *
+   * <p>Acknowledged failovers are not checked here, because they can be years old, and every report
+   * would have to reach back that far. If a job still has an open loss from one that the report
+   * does not cover, {@link Preconditions#releaseRefusal} refuses just that job.
    */
   private void checkPeriod(FailoverView failover) {
     Instant from = failover.reportFrom().orElse(null);

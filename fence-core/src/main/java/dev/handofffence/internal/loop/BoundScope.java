@@ -22,9 +22,9 @@ public record BoundScope(WorkerConfig config, AutoCloseable binding) implements 
 
   /**
    * Runs a task that an executor has passed to another thread with {@code carryTo}, in its job's
-   * scope. If the binder throws, the task is dropped and the exception is only logged. If it
-   * reached the executor, it could be mapped to "nothing was sent", although another task may have
-   * sent.
+   * scope. If the binder throws, the task is dropped and the exception is only logged. If the
+   * exception reached the executor, it could be mapped to "nothing was sent", although another task
+   * may have sent.
    */
   public static void runCarried(WorkerConfig config, Work<?, ?> work, Runnable task) {
     BoundScope scope;

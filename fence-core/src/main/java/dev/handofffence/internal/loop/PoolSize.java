@@ -27,10 +27,11 @@ public final class PoolSize {
   private static final int HELD_BY_ONE_RUN = 1;
 
   /**
-   * The minimum number of slots for completion callbacks, if the pool is large enough. With four
-   * slots and several contracts, {@code CompletionScheduler} gives a contract at most three slots,
-   * and a scope at most two of those three. If one scope's callbacks block, a slot therefore
-   * remains for the contract's other scopes, and another for other contracts.
+   * The minimum number of slots for completion callbacks (how many can run at once), if the pool is
+   * large enough. With four slots and several contracts, {@code CompletionScheduler} gives a
+   * contract at most three slots, and a scope at most two of those three. If one scope's callbacks
+   * block, a slot therefore remains for the contract's other scopes, and another for other
+   * contracts.
    */
   private static final int MIN_CALLBACKS = 4;
 
@@ -53,7 +54,7 @@ public final class PoolSize {
   /**
    * Checks the pool of a background worker, and logs a warning if its size is unknown.
    *
-   * @throws FenceException DUR100 if no connection would be left for executors
+   * @throws FenceException if no connection would be left for executors
    */
   public static void check(WorkerConfig config) {
     if (config.poolSize().isEmpty()) {

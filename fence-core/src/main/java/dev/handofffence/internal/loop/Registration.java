@@ -43,7 +43,10 @@ public record Registration<P, R>(
     return DefinitionParts.of(definition);
   }
 
-  /** Returns where the jobs of a scope send their requests. Throws what the definition throws. */
+  /**
+   * Returns where the jobs of a scope send their requests. Propagates an exception from the
+   * definition's function that names the account.
+   */
   public String destination(String scope) {
     return parts()
         .accountOf(scope)

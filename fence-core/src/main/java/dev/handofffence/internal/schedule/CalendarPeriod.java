@@ -18,7 +18,10 @@ record CalendarPeriod(ChronoUnit unit, LocalDate firstDay) {
         });
   }
 
-  /** Returns the period that a run's label names, or null if the label is not a period. */
+  /**
+   * Returns the period that a {@linkplain #label label} names, or null if the text is null or is
+   * not a period.
+   */
   static @Nullable CalendarPeriod parse(@Nullable String label) {
     if (label == null) {
       return null;

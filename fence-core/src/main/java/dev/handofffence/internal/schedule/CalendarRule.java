@@ -13,7 +13,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Plans exactly one run in each day, week or month.
+ * Plans exactly one run of a schedule in each day, week or month, which is the run's
+ * <em>period</em>. A run's <em>label</em>, such as {@code 2026-12}, is the end of its job's key.
  *
  * @param day the day within the period, from 1; a month that is too short uses its last day
  */
@@ -76,7 +77,10 @@ record CalendarRule(ChronoUnit unit, int day, LocalTime time, ZoneId zone) {
     return period;
   }
 
-  /** Returns a period's run. Daylight saving time has the same effect as in {@link CronRule}. */
+  /**
+   * Returns a period's run. If daylight saving time skips the local time, the run is at the end of
+   * the gap. If the local time occurs twice, the run is at the first occurrence.
+   */
   PlannedRun runOf(CalendarPeriod period) {
     int offset = Math.min(day, period.firstDay().lengthOfMonth()) - 1;
     LocalDateTime local = period.firstDay().plusDays(offset).atTime(time);
@@ -87,8 +91,9 @@ record CalendarRule(ChronoUnit unit, int day, LocalTime time, ZoneId zone) {
   }
 
   /**
-   * Whether a period overlaps or precedes a stored schedule's last job. This does not depend on job
-   * keys, which are unique only per contract and period length.
+   * Whether a period overlaps or precedes that of the schedule's last run, and so must not run
+   * again. Job keys alone would not prevent a second job, because a key is unique only within one
+   * contract, and changes with the length of the period.
    */
   boolean hasRun(CalendarPeriod period, @Nullable PlannedRun lastRun) {
     if (lastRun == null) {

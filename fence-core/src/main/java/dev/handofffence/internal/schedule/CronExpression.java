@@ -85,7 +85,10 @@ final class CronExpression {
     this.period = longestPeriod();
   }
 
-  /** Returns the longest period that never has two runs, or null if a day can have several. */
+  /**
+   * Returns the longest calendar period (month, week or day) in which the expression never fires
+   * twice, or null if it can fire several times a day.
+   */
   private @Nullable ChronoUnit longestPeriod() {
     if (minutes.cardinality() > 1 || hours.cardinality() > 1) {
       return null;
@@ -102,7 +105,10 @@ final class CronExpression {
     return canShareAWeek ? ChronoUnit.DAYS : ChronoUnit.WEEKS;
   }
 
-  /** Returns a run's period, or its local time if the expression has no period. */
+  /**
+   * Returns the text that identifies a run: the name of its day, week or month, or its local time
+   * if the expression can fire several times a day.
+   */
   String label(LocalDateTime run) {
     return period == null
         ? run.toString()

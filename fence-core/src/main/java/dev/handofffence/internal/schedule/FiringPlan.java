@@ -9,7 +9,8 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
- * The due runs of a schedule that one transaction enqueues or skips.
+ * The due runs of a schedule that one transaction enqueues or skips. A run is one of the times at
+ * which the schedule is to create a job.
  *
  * @param next the first run that is neither enqueued nor skipped. The {@code enqueued} and {@code
  *     skipped} lists have a maximum size, so after a long outage this run may already be due.

@@ -119,10 +119,11 @@ public final class Recurrence {
   }
 
   /**
-   * Returns the run that follows another. A calendar schedule normally continues with the next
-   * period, however late that is, so that none is missed. It skips ahead only if it has been given
-   * a later start than that period. Any other schedule continues with its first run after both the
-   * given one and {@code changedAt}, because a new timing does not apply to the past.
+   * Returns the run that follows another. A calendar schedule, which runs once per day, week or
+   * month, normally continues with the next such period, however late that is, so that none is
+   * missed. It skips ahead only if it has been given a later start than that period. Any other
+   * schedule continues with its first run after both the given one and {@code changedAt}, because a
+   * new timing does not apply to the past.
    */
   PlannedRun successor(PlannedRun run, Instant changedAt) {
     CalendarPeriod period = CalendarPeriod.parse(run.label());
@@ -156,8 +157,9 @@ public final class Recurrence {
   }
 
   /**
-   * Returns the label of a calendar schedule's current period. Returns empty for other schedules,
-   * and if this JVM does not know the zone, because the schedule must stay visible to operators.
+   * Returns the name of a calendar schedule's current day, week or month, such as {@code 2026-12}.
+   * Returns empty for other schedules, and if this JVM does not know the zone, because the schedule
+   * must stay visible to operators.
    */
   public static Optional<String> currentPeriod(String expression, String zone, Instant now) {
     try {

@@ -11,17 +11,20 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The time during which the application ran without declaring an overdue schedule. Unlike an
- * outage, it means that the schedule was switched off.
+ * The time during which the application's workers ran without declaring a schedule that is now
+ * overdue, for example because a release had removed it. The schedule was then switched off, so the
+ * runs in this time are skipped, whereas those missed in an outage may be caught up. This does not
+ * apply to calendar schedules.
  */
 record UndeclaredTime(Instant from, Instant until) {
   /** An empty range, which contains no run. */
   static final UndeclaredTime NONE = new UndeclaredTime(Instant.MAX, Instant.MIN);
 
   /**
-   * Finds the time in the workers' heartbeats. A worker belongs to the same application if it
-   * shares a contract with the first worker that declared the schedule again. It must have run for
-   * over a minute, so that neither a restart nor the order in which workers start matters.
+   * Derives the time from the workers' start times and heartbeats. It covers the workers that ran
+   * before the first one that declared the schedule again. Such a worker counts only if it shares a
+   * contract with that one, which shows that it belongs to the same application. It must also have
+   * run for over a minute, so that neither a restart nor the order in which workers start matters.
    *
    * @param workers the workers that were alive after the schedule had become overdue
    */

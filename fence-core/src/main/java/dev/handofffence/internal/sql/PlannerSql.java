@@ -78,7 +78,10 @@ public final class PlannerSql {
 
   private PlannerSql() {}
 
-  /** Like {@link #OVERRIDE}, for a caller whose statements may use {@link #OVERRIDE} themselves. */
+  /**
+   * Like {@link #OVERRIDE}, but saves the settings under another prefix, so that the caller's
+   * statements can use {@link #OVERRIDE} themselves without overwriting them.
+   */
   public static Statement override(String savedPrefix) {
     return Statement.of(select(copySettings("", savedPrefix)).select(USE_INDEXES));
   }

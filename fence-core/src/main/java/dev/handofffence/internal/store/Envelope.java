@@ -8,8 +8,9 @@ import java.util.List;
  * The stored form of a value that can be encrypted. It is persisted, so it must not change.
  *
  * <p>An encrypted value consists of {@link #ENCRYPTED}, the key ID (4 bytes), the length of the tag
- * (1 byte), the tag and the ciphertext. Any other value is stored as it is, unless it starts like
- * one of the two prefixes, which UTF-8 never does. It then follows {@link #ESCAPED}.
+ * (1 byte), the tag and the ciphertext. Any other value is stored as it is, unless it starts with
+ * {@link #RESERVED}, which UTF-8 never does. Such a value could be mistaken for an encrypted one,
+ * so it gets the prefix {@link #ESCAPED}.
  *
  * @param tag usually empty. For a result, it is a keyed digest, so that two results can be compared
  *     without decrypting them. For a payload, it can say that the job was enqueued before

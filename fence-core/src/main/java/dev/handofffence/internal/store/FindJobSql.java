@@ -94,9 +94,10 @@ public final class FindJobSql {
    * Selects columns of the {@code work} row with the given scope, contract name and job key. The
    * job key is stored in {@code idempotency_key}.
    *
-   * <p>With 70 to 220 jobs, the index of the keys is one level deeper than the primary key. A sort
-   * then looks cheaper, and its cached plan would later scan the whole scope. Therefore run the
-   * query {@linkplain PlannerSql#withoutSort without sorts}.
+   * <p>Run the query {@linkplain PlannerSql#withoutSort without sorts}, so that it uses the index
+   * of the job keys. With 70 to 220 jobs, that index is one level deeper than the primary key, so
+   * reading the scope by the primary key and sorting it looks cheaper. PostgreSQL would cache that
+   * plan, and still scan the whole scope once it is large.
    */
   public static <R extends Record> SelectForUpdateStep<R> byKey(
       SelectFromStep<R> columns, Field<Long> scopeKey, Field<String> contract, Field<String> key) {

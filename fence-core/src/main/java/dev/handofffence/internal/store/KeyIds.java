@@ -3,7 +3,7 @@ package dev.handofffence.internal.store;
 import java.util.Set;
 
 /**
- * Identifies the keys of a process.
+ * Identifies the encryption keys of a process.
  *
  * @param digest the ID of the digest key in hexadecimal; empty if the process has no keys
  * @param primary the ID of the key with which it encrypts

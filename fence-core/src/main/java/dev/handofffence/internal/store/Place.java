@@ -4,8 +4,9 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a value belongs. It is authenticated with the value, so a ciphertext cannot be decrypted
- * anywhere else. Stored ciphertexts depend on its encoding, which must not change.
+ * Where an encrypted value belongs, such as "the payload of the job with this key". The place is
+ * the associated data of the encryption, so a ciphertext cannot be decrypted anywhere else. Stored
+ * ciphertexts depend on its encoding, which must not change.
  *
  * @param contract empty if the name is a job ID, which implies the contract
  */
@@ -49,7 +50,10 @@ public record Place(Content content, long scopeKey, String contract, String name
     return new Place(Content.ERROR, scopeKey, "", workId.toString());
   }
 
-  /** Returns the associated data of a ciphertext. It also covers the envelope's tag. */
+  /**
+   * Returns the associated data of a ciphertext. It also covers the tag, which an {@link Envelope}
+   * stores unencrypted next to the ciphertext.
+   */
   byte[] associatedData(byte[] tag) {
     return new CanonicalDigest("handoff-fence-place-1")
         .text(content.name())

@@ -20,13 +20,17 @@ public final class ScopeKey {
   }
 
   /**
-   * Returns the key of the advisory lock that a worker's sessions hold, as in {@code has_session}.
+   * Returns the key of the advisory lock that a worker's sessions hold. The SQL function {@code
+   * has_session} looks for that lock to tell whether the worker is still connected.
    */
   public static long ofWorker(UUID workerId) {
     return of("worker " + workerId);
   }
 
-  /** Returns the key of the advisory lock that an operator's command holds on its reference. */
+  /**
+   * Returns the key of the advisory lock that keeps two operator commands from giving one
+   * operation's reference to different jobs.
+   */
   public static long ofReference(String scope, String reference) {
     return of("reference " + scope + " " + reference);
   }

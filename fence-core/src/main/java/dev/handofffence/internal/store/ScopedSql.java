@@ -47,7 +47,10 @@ public final class ScopedSql {
   public static final Param<UUID> WORK_ID = param("work_id", SQLDataType.UUID);
   public static final Param<Integer> ROW_LIMIT = param("limit", SQLDataType.INTEGER);
 
-  /** The job ID that stands for "no job", because bind values cannot be null. */
+  /**
+   * The all-zero UUID, which no job has. Statements take it to mean "no job", as for a filter
+   * without an ID. It sorts before every other ID, so paging by ID also starts from it.
+   */
   public static final UUID NO_WORK = new UUID(0, 0);
 
   public static final Field<Instant> NOW = SessionSettings.clock();

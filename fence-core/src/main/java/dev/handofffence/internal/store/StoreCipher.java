@@ -21,6 +21,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Converts application data to and from its stored form (protocol section 4). Thread-safe.
  *
+ * <p>To <em>seal</em> a value is to convert it to its stored form, and to <em>open</em> it is to
+ * convert it back. A ciphertext is tied to its {@link Place}, such as the payload of one job, and
+ * cannot be decrypted anywhere else. Its {@link Envelope} can also carry a <em>tag</em>, which is
+ * authenticated but not encrypted.
+ *
  * <p>The store, not the process, decides whether data is encrypted. {@link StoreCheck} reports that
  * setting whenever it checks the store. An instance that has seen encryption on never turns it off.
  */

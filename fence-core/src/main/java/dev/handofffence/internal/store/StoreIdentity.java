@@ -6,15 +6,15 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store and epoch that a runtime expects.
+ * The store and epoch that a queue, a worker or an operator's command expects.
  *
  * @param storeId the ID assigned by the first migration
  * @param epoch the epoch that must be active
- * @param cipher the runtime's encryption keys for this store
+ * @param cipher its encryption keys for this store
  */
 public record StoreIdentity(UUID storeId, UUID epoch, StoreCipher cipher) {
 
-  /** Creates the identity of a runtime without encryption keys. */
+  /** Creates an identity without encryption keys. */
   public StoreIdentity(UUID storeId, UUID epoch) {
     this(storeId, epoch, new StoreCipher(null));
   }

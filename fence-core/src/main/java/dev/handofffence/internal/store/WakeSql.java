@@ -33,9 +33,9 @@ import org.postgresql.PGNotification;
  * Wakes idle workers with LISTEN/NOTIFY. The payload of a notification is the ID of the worker to
  * wake. Workers also poll, so a lost notification only delays a job.
  *
- * <p>Transactions that send notifications commit one at a time in PostgreSQL. Only one open
- * transaction of the application may therefore notify, and the others send nothing. Nothing is sent
- * either while all workers are busy.
+ * <p>Transactions that send notifications commit one at a time in PostgreSQL. To keep that from
+ * slowing down the application's commits, only one of its open transactions may notify, and the
+ * others send nothing. Nothing is sent either while all workers are busy.
  */
 public final class WakeSql {
 
@@ -46,7 +46,8 @@ public final class WakeSql {
 
   /**
    * Makes this transaction the one that may notify, unless there is another. Never waits. The
-   * lock's key cannot be that of a scope, because scope names have no spaces.
+   * lock's key is hashed from a name, like that of a scope. It cannot be a scope's, because scope
+   * names have no spaces.
    */
   private static final Condition TAKES_TURN =
       condition(

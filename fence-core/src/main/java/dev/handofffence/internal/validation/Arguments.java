@@ -13,8 +13,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Validates arguments of the public API. Each check returns its argument, or throws DUR100 with the
- * parameter name, the rule and the value. Bounds are inclusive.
+ * Validates arguments of the public API. Each check returns its argument, or throws {@link
+ * Problem#INVALID_REQUEST} with the parameter name, the rule and the value. Bounds are inclusive.
  */
 public final class Arguments {
 
@@ -36,8 +36,8 @@ public final class Arguments {
   private Arguments() {}
 
   /**
-   * Refuses a value that would displace another one given earlier in a chain. The message omits
-   * both values, which may be application data.
+   * Refuses a value that would displace another one given earlier in a chain of builder calls. The
+   * message omits both values, which may be application data.
    */
   public static <T> T once(String name, Optional<? extends T> earlier, T value) {
     Objects.requireNonNull(value, name);
@@ -121,7 +121,10 @@ public final class Arguments {
     return value;
   }
 
-  /** Returns a DUR100 exception. The message should name the parameter and the rule. */
+  /**
+   * Returns an exception with {@link Problem#INVALID_REQUEST}. The message should name the
+   * parameter and the rule.
+   */
   public static FenceException invalid(String message) {
     return new FenceException(Problem.INVALID_REQUEST, message);
   }

@@ -14,7 +14,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The second half of {@code fence settlement apply --release}, after the report has been recorded.
+ * The second half of {@code fence settlement apply --release}, after the settlement report has been
+ * recorded. It releases the jobs that a failover has suspended, and of which the report lists no
+ * payment.
  *
  * @param json the fields of the command's JSON output, to which this adds its own
  */

@@ -80,7 +80,8 @@ final class WorkListCommand extends StoreCommand {
           .with("effect", work.effect())
           .with("code", work.code())
           .with("note", work.isReversed() ? "reversed" : null)
-          // Leave it blank instead of showing 0, because a failover may have lost an attempt.
+          // Leave it blank, because 0 would claim that the job never ran, and a failover may have
+          // lost an attempt.
           .with("attempt", work.lastAttempt() == 0 ? null : work.lastAttempt())
           .with("changed", work.changedAt())
           .with("due", work.dueAt().or(work::nextLookupAt))

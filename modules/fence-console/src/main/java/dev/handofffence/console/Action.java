@@ -39,7 +39,10 @@ enum Action {
     this.warning = warning;
   }
 
-  /** Returns the action with this {@link #value}, or throws DUR100. */
+  /**
+   * Returns the action with this {@link #value}, or throws the exception of {@link
+   * ErrorPage#unknownAction}.
+   */
   static Action of(String value) {
     return Arrays.stream(values())
         .filter(action -> action.value().equals(value))
@@ -80,8 +83,8 @@ enum Action {
   }
 
   /**
-   * Returns the plan that the user must accept. Each action on jobs can affect a payment. If it
-   * sends any, its button says so.
+   * Returns what the confirmation page shows. It is always marked as dangerous, because each action
+   * can affect a payment. If the action sends any jobs, the button says so.
    */
   Plan plan(String name, Preview preview, Html details) {
     Plan plan =

@@ -87,7 +87,7 @@ final class AvailableActions {
     if (refusal.isEmpty()) {
       dryRun.preview().consequences().keySet().forEach(each -> choices.put(action, each));
     } else if (action == Action.APPLIED && refusal.get() == Problem.SENDER_AWAITED) {
-      choices.put(action, Consequence.MARKED_AS_APPLIED); // a success need not wait for the sender
+      choices.put(action, Consequence.MARKED_AS_APPLIED); // only "no effect" must wait for a sender
     } else if (!NOT_APPLICABLE.contains(refusal.get())) {
       obstacles.put(action, reason(refusal.get()));
     }

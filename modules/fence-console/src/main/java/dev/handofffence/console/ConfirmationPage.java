@@ -7,7 +7,8 @@ import java.util.stream.Collectors;
 
 /**
  * The one path by which the console changes anything. A form first leads to a preview. The
- * preview's own form repeats the fields, and its token is valid only for exactly those.
+ * preview's own form repeats the fields, and its CSRF token is valid only for exactly those values,
+ * so the user cannot confirm anything but what was previewed.
  */
 record ConfirmationPage(PageContext context, Submission submission) {
 
@@ -21,8 +22,8 @@ record ConfirmationPage(PageContext context, Submission submission) {
   private static final String UNDERSTOOD = "understood";
 
   /**
-   * The fields that the CSRF token's subject leaves out: the token's own, and those that the user
-   * fills in on this page.
+   * The fields that the CSRF token does not sign as arguments of the action: those that make up the
+   * token itself, and those that the user fills in on this page.
    */
   private static final Set<String> UNSIGNED =
       Set.of("commandId", "issued", "token", "reason", UNDERSTOOD);
@@ -42,14 +43,14 @@ record ConfirmationPage(PageContext context, Submission submission) {
   }
 
   /**
-   * Shows a plan with the form that confirms it.
+   * Shows what an action is about to do, with the form that confirms it.
    *
    * @param back the path and query of the page that the user came from
    */
   ConsoleResponse offer(String back, Plan plan) {
     boolean isDangerous = plan.danger().isPresent();
     Map<String, String> fields = fields();
-    fields.keySet().removeIf(BulkActionPage::isRowField); // the plan pins the selected jobs
+    fields.keySet().removeIf(BulkActionPage::isRowField); // plan.pinned() has the selected jobs
     fields.putAll(plan.pinned());
     fields.put(CONFIRM, isDangerous ? DANGEROUS : "harmless");
     return context.page(

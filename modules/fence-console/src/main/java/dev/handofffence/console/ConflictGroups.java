@@ -12,8 +12,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Groups similar conflicts on the Problems page, so that many of one kind hide no other kind, and
- * can be acknowledged at once.
+ * Groups similar conflicts on the Problems page, so that many of one kind do not hide the other
+ * kinds, and a whole group can be acknowledged at once.
  */
 record ConflictGroups(PageContext context) implements Submission {
 

@@ -58,7 +58,8 @@ record JobsPreview(PageContext context, CommandResult dryRun) {
 
   /**
    * Renders a note if the operator is about to mark jobs as applied that are still being retried. A
-   * retry with the same key finds out the truth by itself, so the action is not needed.
+   * retry with the same idempotency key gets the provider's answer by itself, so the action is not
+   * needed.
    */
   private Html safeRetries(List<WorkView> jobs) {
     return dryRun.preview().consequences().containsKey(Consequence.MARKED_AS_APPLIED)

@@ -17,7 +17,10 @@ import java.util.List;
  */
 final class OverviewAlerts {
 
-  /** The maximum number of job groups, and of failing contracts. The Problems page has all. */
+  /**
+   * How many groups of jobs that need attention are shown, and how many failing contracts. The
+   * Problems page lists all of them.
+   */
   private static final int MAX_SHOWN = 4;
 
   private final PageContext context;

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What an action is about to do.
+ * What an operator's action is about to do, as the page that asks for confirmation shows it.
  *
  * @param name the title of its preview
  * @param button the label of the button that confirms it
@@ -34,7 +34,7 @@ record Plan(
   /**
    * Returns a copy whose warning and button say how many jobs are sent, if any.
    *
-   * @param when the end of both phrases, or an empty string
+   * @param when text that says when they are sent, and is appended to both; may be empty
    */
   Plan sending(Preview preview, String when) {
     if (preview.sent() == 0) {

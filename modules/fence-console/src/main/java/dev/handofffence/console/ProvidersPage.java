@@ -32,7 +32,9 @@ final class ProvidersPage implements Submission {
   private static final String CONTRACT_PREFIX = "contract:";
   private static final String ALL_JOBS = "all";
 
-  /** The provider of a contract that declares none. */
+  /**
+   * Stands in for the provider of a contract that declares none, under the name of that contract.
+   */
   private record ImplicitProvider(
       FlowTarget target,
       List<String> contracts,

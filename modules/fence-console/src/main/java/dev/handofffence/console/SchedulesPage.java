@@ -18,7 +18,11 @@ final class SchedulesPage implements Submission {
   private static final int MAX_ROWS = 100;
   private static final int MAX_SEARCH = 1_000;
 
-  /** The form field with the calendar period that the preview of "Run now" has shown. */
+  /**
+   * The form field with the calendar period, such as {@code 2026-12}, that the preview of "Run now"
+   * has shown. The action uses up the run of the current period, so it is refused if another period
+   * has begun since.
+   */
   private static final String PERIOD = "period";
 
   /** The value of {@link #PERIOD} for a schedule that has no calendar periods. */

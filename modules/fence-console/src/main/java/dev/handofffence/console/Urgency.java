@@ -37,8 +37,8 @@ record Urgency(WorkStatistics statistics, List<ProviderView> providers) {
   }
 
   /**
-   * The condition of {@code FenceAttemptsFailing}. A busy contract always has some recovering jobs,
-   * so they count only if the error rate is high or unknown.
+   * The condition of {@code FenceAttemptsFailing}. A busy contract always has some {@linkplain
+   * #recovering recovering} jobs, so they count only if the error rate is high or unknown.
    */
   boolean isFailing(String contract) {
     return openCircuit(contract).isPresent()

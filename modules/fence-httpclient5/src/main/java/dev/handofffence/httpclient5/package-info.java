@@ -1,5 +1,6 @@
 /**
- * Makes Apache HttpClient 5 call the send check. Start with {@link
+ * Makes Apache HttpClient 5 call the {@link dev.handofffence.SendCheck}, which verifies right
+ * before each request that a handoff authorizes it. Start with {@link
  * dev.handofffence.httpclient5.SendChecks}.
  */
 @NullMarked

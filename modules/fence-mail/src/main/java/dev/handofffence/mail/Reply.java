@@ -47,9 +47,10 @@ record Reply(To to, int code, String text) {
   }
 
   /**
-   * Returns whether no change of settings would help. Neither the reply code nor the command tells
-   * that: by default, Postfix reports a refused sender or a missing login as a 5xx to the recipient
-   * (postconf(5), smtpd_delay_reject).
+   * Returns whether the server has refused this message or its recipient permanently, so that
+   * neither a retry nor a change of the mail settings would help. This relies on the enhanced
+   * status code, because the reply code and the command can mislead: by default, Postfix reports a
+   * refused sender or a missing login as a 5xx to the recipient (postconf(5), smtpd_delay_reject).
    */
   boolean blamesTheMessage() {
     Matcher status = STATUS.matcher(text);

@@ -71,7 +71,7 @@ record Account(List<String> prefix) {
         : Path.of("/tmp");
   }
 
-  /** Makes this user the owner of a file or directory that the launcher has just created. */
+  /** Makes this user the owner of a file or directory that this process has just created. */
   void own(Path file) throws IOException {
     if (!prefix.isEmpty()) {
       var users = file.getFileSystem().getUserPrincipalLookupService();

@@ -14,7 +14,10 @@ import java.util.regex.Pattern;
  */
 public record MissingObject(boolean isRole, String identifier) {
 
-  /** The most objects to create for one set of migrations. Each costs another run of them. */
+  /**
+   * The most objects to create for one set of migrations. The migrations are run again after each
+   * object is created.
+   */
   public static final int LIMIT = 100;
 
   /** PostgreSQL reports the name of a missing object only in the text of its message. */

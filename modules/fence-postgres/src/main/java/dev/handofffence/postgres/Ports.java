@@ -20,7 +20,10 @@ public final class Ports {
 
   private static final int LAST = 29_999;
 
-  /** A UDP socket with the same number keeps other test JVMs from a port until this one exits. */
+  /**
+   * A TCP port is reserved by binding the UDP port with the same number until this JVM exits. Other
+   * JVMs that use this class cannot bind it too, and so skip that port.
+   */
   private static final List<DatagramSocket> RESERVATIONS = new ArrayList<>();
 
   private Ports() {}

@@ -19,9 +19,10 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * Chooses the jOOQ configuration that callbacks receive: the application's own for the queue's
- * database, or a blank one if it has none. The choice is deferred until all beans exist, because a
- * {@code DSLContext} may depend on the queue through the transaction manager.
+ * Chooses the jOOQ configuration that handoff and completion callbacks receive: the application's
+ * own for the queue's database, or a blank one if it has none. The choice is deferred until all
+ * beans exist, because a {@code DSLContext} may depend on the queue through the transaction
+ * manager.
  */
 final class ApplicationJooq implements SmartInitializingSingleton {
 

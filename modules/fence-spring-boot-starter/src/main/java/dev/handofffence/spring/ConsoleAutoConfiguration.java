@@ -116,7 +116,8 @@ class ConsoleAutoConfiguration {
     if (viewer != null && viewer.isUsable()) {
       console = console.viewer(database.as(viewer));
     }
-    // Unlike binding, getProperty() fails for a placeholder that is not resolved.
+    // Property binding would keep an unresolved placeholder such as ${SECRET} as text, which would
+    // then serve as the secret. getProperty() fails instead.
     String secret = environment.getProperty("fence.console.secret");
     return secret == null ? console : console.secret(bytes(secret));
   }

@@ -21,9 +21,9 @@ import org.springframework.web.util.DisconnectedClientHelper;
 
 /**
  * Keeps Spring MVC from answering 200 to a request that has lost its database connection. Spring
- * takes that error for a client that has gone and does not log it, and version 6.2 sets no status
- * (https://github.com/spring-projects/spring-framework/issues/34481). A webhook or an order would
- * then be acknowledged although it was not stored.
+ * mistakes that error for a disconnected HTTP client and does not log it, and version 6.2 sets no
+ * status (https://github.com/spring-projects/spring-framework/issues/34481). A webhook or an order
+ * would then be acknowledged although it was not stored.
  */
 @AutoConfiguration(after = FenceAutoConfiguration.class)
 @ConditionalOnClass(HandlerExceptionResolver.class)
@@ -58,7 +58,8 @@ class LostConnectionAutoConfiguration {
         HttpServletResponse response,
         @Nullable Object handler,
         Exception failure) {
-      if (DisconnectedClientHelper.isClientDisconnectedException(failure) && isOfServer(failure)) {
+      if (DisconnectedClientHelper.isClientDisconnectedException(failure)
+          && isBackendFailure(failure)) {
         LOG.warn("A request has lost a connection", failures.redact(failure));
         response.setStatus(HttpServletResponse.SC_INTERNAL_SERVER_ERROR);
       }
@@ -66,13 +67,14 @@ class LostConnectionAutoConfiguration {
     }
 
     /**
-     * Whether the failure comes from the database. A FenceException can also wrap the failure of a
-     * key service.
+     * Whether the lost connection is one that the application has opened, and not the HTTP
+     * client's. That is so for the database, and for anything that a {@link FenceException} wraps,
+     * such as a remote service that holds the encryption keys.
      */
-    private static boolean isOfServer(@Nullable Throwable failure) {
+    private static boolean isBackendFailure(@Nullable Throwable failure) {
       return failure instanceof SQLException
           || failure instanceof FenceException
-          || (failure != null && isOfServer(failure.getCause()));
+          || (failure != null && isBackendFailure(failure.getCause()));
     }
   }
 }

@@ -14,7 +14,10 @@ import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
-/** Reads what a deployment must know beforehand. The schema may be missing, or of any version. */
+/**
+ * Reads what the starter must know about a store before it migrates the schema: its ID, epoch and
+ * roles. The schema may be missing, or of any version.
+ */
 final class StoreSql {
 
   /**

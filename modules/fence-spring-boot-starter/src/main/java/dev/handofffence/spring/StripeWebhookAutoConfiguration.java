@@ -42,7 +42,8 @@ class StripeWebhookAutoConfiguration {
       ObjectProvider<StripeAccount> account,
       ObjectProvider<ErrorRedactor> redactors,
       List<WorkDefinition<?, ?>> definitions) {
-    // Unlike binding, getProperty() fails for a placeholder that is not resolved.
+    // Ask the environment, because getProperty() fails for an unresolved placeholder.
+    // FenceProperties would hold the placeholder's text as if it were the secret.
     if (environment.getProperty("fence.stripe.webhook-secret") == null) {
       return null;
     }

@@ -18,7 +18,10 @@ final class Tenancy {
   private final @Nullable String localStore;
   private final BeanFactory beans;
 
-  /** Chosen late, because the binder and the transaction managers may depend on the queue. */
+  /**
+   * The binder to use. It is looked up on first use, because the binder and the transaction
+   * managers may depend on the queue.
+   */
   private final SingletonSupplier<ScopeBinder> chosen = SingletonSupplier.of(this::choose);
 
   Tenancy(@Nullable StoreRouting routing, @Nullable String localStore, BeanFactory beans) {
@@ -28,8 +31,9 @@ final class Tenancy {
   }
 
   /**
-   * Returns the binder for the queue. If the application lacks one that it needs, every binding
-   * fails. That also stops the workers that the starter does not create, such as the test kit's.
+   * Returns the binder for the queue, which sets a job's tenant on the worker's thread. If the
+   * application has tenants but no binder, every call of it throws. So no job runs without its
+   * tenant, even on a worker that the starter does not create, such as the test kit's.
    */
   ScopeBinder binder() {
     return scope -> chosen.obtain().bind(scope);

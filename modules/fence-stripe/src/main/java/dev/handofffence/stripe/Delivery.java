@@ -11,8 +11,10 @@ import java.util.List;
 import java.util.concurrent.Semaphore;
 
 /**
- * The body of one webhook request. Anyone can send one, so all bodies in this JVM share 32 MiB.
- * Half of that is reserved for first chunks, so that large bodies cannot crowd out ordinary events.
+ * The body of one webhook request. It is read into memory in chunks before its signature can be
+ * checked. Anyone can send one, so all bodies in this JVM together may take only 32 MiB. Half of
+ * that is reserved for the first chunk of each body, so that large bodies cannot crowd out ordinary
+ * events.
  */
 final class Delivery implements AutoCloseable {
 

@@ -29,8 +29,8 @@ final class ItemizedReport {
   private static final String METHOD = "payment_method_type";
 
   /**
-   * The kinds whose metadata the report needs. A hold uses the same metadata keys as a payment, and
-   * a cancellation has none.
+   * The kinds whose metadata the report needs. A hold (a payment that only reserves the amount)
+   * uses the same metadata keys as a payment, and a cancellation has none.
    */
   private static final List<Kind> WITH_METADATA = List.of(Kind.PAYMENT, Kind.CAPTURE, Kind.REFUND);
 

@@ -7,7 +7,13 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** A part of an event. Events have the endpoint's API version, so only stable fields are read. */
+/**
+ * A part of the JSON of a webhook event. An event has the API version of its webhook endpoint,
+ * which can differ from the SDK's. This class therefore reads only fields that are stable across
+ * versions.
+ *
+ * @param element null if the event has no such part
+ */
 record Json(@Nullable JsonElement element) {
 
   Json at(String name) {

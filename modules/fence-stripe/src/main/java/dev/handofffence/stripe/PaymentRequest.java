@@ -11,7 +11,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
-/** A request that creates and confirms a PaymentIntent, for a payment or a hold. */
+/**
+ * A request that creates and confirms a PaymentIntent, for a payment or for a hold on the
+ * customer's funds that is captured later.
+ */
 record PaymentRequest(PaymentIntentCreateParams params) implements Request {
 
   static PaymentRequest of(

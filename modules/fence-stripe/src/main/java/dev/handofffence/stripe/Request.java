@@ -24,11 +24,15 @@ sealed interface Request permits PaymentRequest, ChangeRequest, RefundRequest {
 
   Operation retrieve(StripeClient stripe, String id, RequestOptions options) throws StripeException;
 
-  /** Returns a listing that is up to date and has the request's operations, if there is one. */
+  /**
+   * Returns a Stripe list that includes the request's operations, or empty if there is no such
+   * list. Unlike a {@link #search}, a list is always up to date.
+   */
   Optional<Listing> list(StripeClient stripe, RequestOptions options);
 
   /**
-   * Returns a search. It can lag behind by an hour, and is not available in India
+   * Returns a search for the operations with the provider key, or empty if this kind of request has
+   * none. A search can lag behind by an hour, and is not available in India
    * (https://docs.stripe.com/api/payment_intents/search).
    */
   default Optional<Listing> search(StripeClient stripe, UUID providerKey, RequestOptions options) {

@@ -14,7 +14,8 @@ final class SdkVersion {
 
   static void check() {
     try {
-      // The compiler would copy the constant of the version that it sees.
+      // Use reflection, because the compiler would inline the constant of the version that this
+      // module is built with.
       check(String.valueOf(Stripe.class.getField("VERSION").get(null)));
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException("Cannot read the version of stripe-java", e);

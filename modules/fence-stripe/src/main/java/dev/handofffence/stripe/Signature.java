@@ -16,8 +16,10 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@code Stripe-Signature} header (https://docs.stripe.com/webhooks#verify-manually). The SDK's
- * verifier needs the whole body first, and makes several copies of it.
+ * A {@code Stripe-Signature} header (https://docs.stripe.com/webhooks#verify-manually). This class
+ * replaces the SDK's verifier, which needs the whole body first and makes several copies of it.
+ * Here, a missing or outdated header can be refused before the body is read, and the body is
+ * verified without copying it.
  */
 record Signature(String timestamp, List<String> candidates) {
 

@@ -30,9 +30,9 @@ public sealed interface StripeAccount extends StripeAdapters permits DefaultStri
   /**
    * Creates an account with the default settings. Sends no request.
    *
-   * <p>An idempotency key is valid only in one account, so each request records the ID. Before its
-   * first request, an adapter asks Stripe whether the API key belongs to that account, and sends
-   * nothing if it does not.
+   * <p>An idempotency key is valid only in one account, so each attempt records the account's ID as
+   * part of its destination. Before its first request, an adapter asks Stripe whether the API key
+   * belongs to that account, and sends nothing if it does not.
    *
    * @param id the account's ID, which starts with {@code acct_}
    * @param apiKey a secret key, or a restricted key that can write PaymentIntents and refunds and
@@ -83,9 +83,9 @@ public sealed interface StripeAccount extends StripeAdapters permits DefaultStri
   StripeAccount timeout(Duration timeout);
 
   /**
-   * Sets the HTTP client, for example to use a proxy. The account uses a copy that has the send
-   * check, follows no redirects and has no read or write timeout. Default: a client with a connect
-   * timeout of 5 seconds and the JVM's proxy settings.
+   * Sets the HTTP client, for example to use a proxy. The account uses a copy that calls the {@link
+   * dev.handofffence.SendCheck} before each request, follows no redirects and has no read or write
+   * timeout. Default: a client with a connect timeout of 5 seconds and the JVM's proxy settings.
    *
    * @param http the client
    * @return a copy with this setting
@@ -94,8 +94,9 @@ public sealed interface StripeAccount extends StripeAdapters permits DefaultStri
   StripeAccount httpClient(OkHttpClient http);
 
   /**
-   * Adds a listener for payments and holds that wait for the customer, usually to authenticate.
-   * Create the adapters and the {@link StripeWebhook} with the returned account. Default: none.
+   * Adds a listener for payments and card holds that wait for the customer, usually to
+   * authenticate. Create the adapters and the {@link StripeWebhook} with the returned account.
+   * Default: none.
    *
    * <p>The listener is called for Stripe's event, and by every lookup that finds the payment
    * waiting. It is therefore called within a day even if no event arrives. It can also be called

@@ -34,7 +34,7 @@ import java.util.List;
  * }</pre>
  *
  * <p>Only the row of a card charge proves a success. Debits and refunds get their rows while they
- * are still pending, and holds and cancellations get none
+ * are still pending, and holds on a customer's funds and their cancellations get none
  * (https://docs.stripe.com/reports/balance-transaction-types). Stripe is therefore asked about each
  * other row of a job, and about each job that succeeded in the period and is not listed. Such a job
  * is missing only if Stripe does not confirm it.
@@ -95,8 +95,9 @@ public sealed interface StripeSettlements permits DefaultStripeSettlements {
 
   /**
    * After a failover or restore, applies a report and passes it to {@link SettlementAdmin#release}.
-   * <b>The report must cover the whole loss, or a job that has paid can be told that it has
-   * not.</b> It is safe to repeat, and has no dry run. The discrepancies are recorded as conflicts.
+   * <b>The report must cover the whole period in which commits were lost, or a job that has paid
+   * can be recorded as unpaid.</b> It is safe to repeat, and has no dry run. The discrepancies are
+   * recorded as conflicts.
    *
    * <p>An unfinished job is normally decided by its own lookup, so this mainly rules out the lost
    * retries of finished jobs. Holds and cancellations are left out, because no report lists them.

@@ -36,12 +36,16 @@ import okio.BufferedSink;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries the requests of one attempt or lookup. The SDK's own transport has no place for the send
- * check, and repeats a POST that got no response.
+ * Carries the requests of one attempt or lookup. It replaces the SDK's own transport, which cannot
+ * call the {@link SendCheck} right before a request is written, and repeats a POST that got no
+ * response.
  */
 final class Transport extends com.stripe.net.HttpClient {
 
-  /** Runs the calls, so that an interrupt can end the wait for them. The worker limits them. */
+  /**
+   * Runs the calls on other threads, so that an interrupt can end the caller's wait. It needs no
+   * limit of its own, because the worker limits the number of concurrent calls.
+   */
   private static final Dispatcher THREADS = newDispatcher();
 
   private final OkHttpClient http;
@@ -164,7 +168,10 @@ final class Transport extends com.stripe.net.HttpClient {
     }
   }
 
-  /** OkHttp never repeats a request whose body can be written only once. */
+  /**
+   * A request body that declares itself writable only once, which keeps OkHttp from repeating the
+   * request.
+   */
   private static final class Form extends RequestBody {
 
     private final @Nullable HttpContent content;

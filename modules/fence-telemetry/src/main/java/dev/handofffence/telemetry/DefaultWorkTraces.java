@@ -33,7 +33,10 @@ final class DefaultWorkTraces implements WorkTraces {
   private static final AttributeKey<String> ERROR = AttributeKey.stringKey("error.type");
   private static final AttributeKey<String> EXCEPTION = AttributeKey.stringKey("exception.type");
 
-  /** The class of a redacted copy, whose text starts with the name of the original's class. */
+  /**
+   * The class of the copy that listeners get in place of an exception whose messages were redacted.
+   * Its text starts with the name of the original's class.
+   */
   private static final String REDACTED = "dev.handofffence.internal.log.RedactedException";
 
   /**
@@ -137,7 +140,10 @@ final class DefaultWorkTraces implements WorkTraces {
     span.setStatus(StatusCode.ERROR).end();
   }
 
-  /** Omits messages, which can hold personal data, because erasure cannot reach a trace. */
+  /**
+   * Records only the exception's class. Its message can hold personal data, which would remain in
+   * the trace after the job has been erased.
+   */
   private static void recordType(Span span, Throwable error) {
     String name = error.getClass().getName();
     String type = name.equals(REDACTED) ? error.toString().split(":", 2)[0] : name;

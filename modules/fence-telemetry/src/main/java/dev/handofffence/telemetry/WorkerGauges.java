@@ -26,7 +26,7 @@ final class WorkerGauges implements AutoCloseable {
     this.registry = registry;
   }
 
-  /** Adds a worker, which takes the place of those that have stopped. */
+  /** Adds a worker, and forgets those that have stopped. */
   void add(Worker worker) {
     Stream<Worker> others =
         workers.stream().filter(each -> each.health().state() != WorkerHealth.State.STOPPED);

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * test mode. IDs are {@code pi_1}, {@code pi_2}, {@code re_1} and so on. It needs Gson, which
  * {@code fence-stripe} includes. Thread-safe.
  *
- * <p>It knows these methods from https://docs.stripe.com/testing:
+ * <p>It knows these payment methods from https://docs.stripe.com/testing:
  *
  * <ul>
  *   <li>{@code pm_card_visa}, {@code pm_card_mastercard} and {@code pm_card_amex} succeed.
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>It refuses an amount below 50, which is Stripe's minimum for US dollars. <b>It answers any
- * method, parameter or path that it does not model with HTTP 400 and the code {@code
+ * payment method, parameter or path that it does not model with HTTP 400 and the code {@code
  * not_modeled}.</b>
  */
 @Provisional
@@ -190,7 +190,7 @@ public sealed interface FakeStripe extends AutoCloseable permits DefaultFakeStri
     /** {@return Stripe's status} */
     String status();
 
-    /** {@return in the currency's smallest unit} */
+    /** {@return the amount, in the currency's smallest unit} */
     long amount();
 
     /** {@return the form parameters of the request, such as {@code customer}} */

@@ -11,8 +11,8 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Observes the messages that a job sends to a {@link FakeMailServer}. Only the dot that ends a
- * message is a call, because nothing before it has an effect. As in {@link ObservedProxy}, crashes
- * and takeovers are injected before and after the call.
+ * message in SMTP counts as a provider call, because nothing before it has an effect. As in {@link
+ * ObservedProxy}, crashes and takeovers are injected before and after the call.
  */
 final class ObservedMailServer implements ObservedProvider {
 

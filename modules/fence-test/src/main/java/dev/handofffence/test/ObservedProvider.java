@@ -3,7 +3,9 @@ package dev.handofffence.test;
 import java.util.List;
 
 /**
- * The place where {@link TestWorker#verifyFailureModes} sees an executor's calls and fails them.
+ * A stand-in for the provider, such as a {@link FakeProvider} or a {@link ProviderProxy}, at which
+ * {@link TestWorker#verifyFailureModes} records an executor's calls and injects faults into them. A
+ * <em>scenario</em> is a test case that injects one fault.
  */
 interface ObservedProvider {
 

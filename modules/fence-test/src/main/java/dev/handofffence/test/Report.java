@@ -40,7 +40,11 @@ final class Report {
     }
   }
 
-  /** Ends a run of all scenarios. Only such a run shows which mappings none of them reaches. */
+  /**
+   * Throws if there are mistakes, and names the {@code ifThrown} mappings that no scenario has
+   * reached. Call it only after all scenarios have run, because a later one could still reach a
+   * mapping.
+   */
   void finish() {
     List<String> unreached =
         mappedTypes.stream()

@@ -39,8 +39,9 @@ final class ServerSql {
   }
 
   /**
-   * Creates a role or database that the owner's migrations name. They can then also switch to the
-   * role, and give it their tables.
+   * Creates a stand-in for a role or database that the application's migrations name, but that the
+   * test server lacks. {@code owner}, who runs the migrations, becomes a member of the role, so
+   * that they can switch to it and give it their tables.
    *
    * @param template connects as a superuser to the template of the databases to migrate
    */

@@ -11,7 +11,8 @@ import java.util.function.Supplier;
 
 /**
  * Gives a {@code @SpringBootTest} a temporary database, on the server that {@link FenceTest}
- * describes. Leave that annotation out, because its parameters use another database. Thread-safe.
+ * describes. Do not add {@code @FenceTest} to such a test, because the parameters that it injects
+ * use another database. Thread-safe.
  *
  * <pre>
  * &#64;DynamicPropertySource
@@ -74,7 +75,11 @@ public final class SpringTestDatabase {
     properties.accept("fence.store-id", () -> login.storeId().toString());
   }
 
-  /** JUnit passes its configuration only to extensions. */
+  /**
+   * Reads a JUnit configuration parameter from the system properties or {@code
+   * junit-platform.properties}. JUnit passes its configuration only to extensions, and this class
+   * is not one.
+   */
   private static Optional<String> junitParameter(String name) {
     Properties file = new Properties();
     try (InputStream in =

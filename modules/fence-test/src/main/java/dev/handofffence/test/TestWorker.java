@@ -90,7 +90,8 @@ public interface TestWorker {
    *
    * <p>A new schedule starts at the real date, and this method moves its calendar on from there. A
    * schedule that you delete and create again afterward therefore skips the periods that already
-   * have a job. Test a later resubscription under another name.
+   * have a job. To test a subscription that is canceled and later renewed, give the second schedule
+   * another name.
    *
    * @param time the amount of time to simulate
    */
@@ -174,17 +175,18 @@ public interface TestWorker {
 
   /**
    * Runs {@link #verifyFailureModes(WorkRequest, FakeProvider)} with the executor's real HTTP
-   * client. After the stub has received a request, the proxy loses the response, cuts it off,
-   * {@linkplain ProviderProxy#maxDelay delays} it, or replaces it with 408, 500, 502, 503 or 504.
+   * client. After your stub of the provider has received a request through the proxy, the proxy
+   * loses the response, cuts it off, {@linkplain ProviderProxy#maxDelay delays} it, or replaces it
+   * with 408, 500, 502, 503 or 504.
    *
    * <p>The test fails if the client then repeats the request, unless the contract is {@code
    * IDEMPOTENT}, or is {@code PROVIDER_KEYED} and every request of the job has the same {@linkplain
    * ProviderProxy#idempotencyKey key}. The expiry of keys and the parameters of a repeated request
    * are checked only with a {@link FakeProvider}.
    *
-   * <p>If the client makes such an allowed retry, the scenario is repeated three times: up to ten
-   * retries get 429, 409 or 500. The test fails if the executor reports no effect, because the
-   * first request had one.
+   * <p>If the client makes such an allowed retry, the scenario is repeated three times, with the
+   * status 429, 409 and 500 as the answer to up to ten retries. The test fails if the executor then
+   * reports no effect, because the first request had one.
    *
    * <p>A reconciler's requests are forwarded without faults. The stub must answer them according to
    * the requests that it has received. A proxy cannot tell a search from a charge, so only a {@link
@@ -253,8 +255,8 @@ public interface TestWorker {
    * authorization took earlier protects it. Exemptions accumulate, and last as long as this worker.
    *
    * <p>Do not exempt the table of a JPA entity that you lock, because Hibernate can keep its old
-   * values or omit the lock. Let a query decide that has {@code PESSIMISTIC_WRITE}, checks one
-   * table and selects only the ID. It needs no exemption.
+   * values or omit the lock. Instead, put the condition in a query that has the lock mode {@code
+   * PESSIMISTIC_WRITE}, reads one table and selects only the ID. Such a query needs no exemption.
    *
    * <p>The check does not see reads on another connection, a locking read that finds no row, or
    * that {@code FOR KEY SHARE} is too weak.

@@ -71,7 +71,11 @@ final class Retention {
     DONE
   }
 
-  /** The position of a purge. Jobs and keys are visited in order of contract name and job ID. */
+  /**
+   * The position of a purge. Jobs and keys are visited in order of contract name and job ID. A
+   * batch starts after {@code workId}, which is {@code NO_WORK}, the lowest ID, at the start of a
+   * contract.
+   */
   private record Cursor(Phase phase, String contract, UUID workId) {
 
     static Cursor startOf(Phase phase) {

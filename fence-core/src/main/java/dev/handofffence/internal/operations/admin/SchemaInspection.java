@@ -76,8 +76,9 @@ record SchemaInspection(
         .flatMap(table -> missing(columns, table))
         .forEach(details::add);
     details.addAll(CatalogSql.values(RoundTrip.query(connection, CatalogSql.DISABLED_PROTECTIONS)));
-    // Some views show all scopes on purpose. We cannot tell that for a view that a newer release
-    // has added, so only our own views are checked then.
+    // A view without security_invoker bypasses row-level security, and some views do so on purpose.
+    // For a view that a newer release has added, we cannot tell whether it does, so only our own
+    // views are checked then.
     CatalogSql.values(RoundTrip.query(connection, CatalogSql.VIEWS_WITHOUT_INVOKER)).stream()
         .filter(view -> !isNewer || tables().anyMatch(table -> table.getName().equals(view)))
         .forEach(view -> details.add(view + ": security_invoker is off"));

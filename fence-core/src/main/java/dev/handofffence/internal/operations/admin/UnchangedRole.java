@@ -9,9 +9,9 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps Flyway from restoring the session's role, which the library's migrations never change.
- * Flyway puts the name into {@code SET ROLE '...'} without escaping it, which fails for an owner
- * such as {@code o'brien@example.com}.
+ * Flyway restores the session's role with {@code SET ROLE '...'} without escaping the name, which
+ * fails for an owner such as {@code o'brien@example.com}. The library's migrations never change the
+ * role, so this proxy replaces that statement with one that does nothing.
  */
 record UnchangedRole(Object target) implements InvocationHandler {
 

@@ -35,7 +35,8 @@ public record SettingCommand(OperatorContext context, Script change) {
   }
 
   /**
-   * Locks and changes the setting, unless this command has already run.
+   * Locks and changes the setting, unless this command has already run. Returns whether anything
+   * changed.
    *
    * @param validate throws if the results of {@code lock} show that the target does not exist
    */

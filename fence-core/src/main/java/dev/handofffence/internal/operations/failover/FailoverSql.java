@@ -83,7 +83,7 @@ public final class FailoverSql {
                   .build()));
 
   /** A query for {@link JobPages} that selects the unfinished jobs that may have a loss. */
-  static final Statement UNFINISHED_IN_DOUBT =
+  static final Statement UNFINISHED_AND_AMBIGUOUS =
       jobPage(
           DISPATCH,
           DISPATCH
@@ -93,9 +93,10 @@ public final class FailoverSql {
 
   /**
    * A query for {@link JobPages} that selects the finished jobs whose stored effect is unknown,
-   * unless they are purged. A finished job with a known effect has no open loss to withdraw.
+   * unless they are purged. Declaring a failover lossless would change nothing for a finished job
+   * whose effect is known.
    */
-  static final Statement FINISHED_IN_DOUBT =
+  static final Statement FINISHED_AND_AMBIGUOUS =
       jobPage(WORK, WORK.EFFECT.eq(inline(Effect.unknown)).and(isTrue(WORK.PAYLOAD.isNotNull())));
 
   private FailoverSql() {}

@@ -19,7 +19,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/** Counts what still waits after a failover. An instance counts once. */
+/**
+ * Counts the jobs, pauses, callbacks and conflicts that remain to be dealt with after a failover.
+ * Call {@link #list} only once per instance.
+ */
 final class RemainingTasks {
   private final OperatorContext context;
   private final WorkOperator operator;

@@ -27,7 +27,11 @@ import org.jooq.Field;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
-/** Counts the jobs and the failing calls of all scopes, each in one statement. */
+/**
+ * Counts the jobs and the failing calls of all scopes, each in one statement. A <em>failing
+ * call</em> is a completion callback or a reconciler that has recently thrown or timed out; {@link
+ * FailingCall} has the details.
+ */
 public final class CountSql {
 
   /** Counts the unfinished, failed and canceled jobs, and the disputed successes. */
@@ -57,7 +61,10 @@ public final class CountSql {
                       .as(SCOPE_KEY))
               .from(COUNT_FAILING_CALLS.call()));
 
-  /** Returns the counts of unfinished jobs and failing calls that all processes share. */
+  /**
+   * Returns the rows of both {@link #OPEN} and {@link #FAILING_CALLS}. In a large store, one
+   * process counts and the others reuse its result, which can therefore be minutes old.
+   */
   static final Statement RECENT =
       Statement.ofRows(select(RECENT_COUNTS.fields()).from(RECENT_COUNTS.call()));
 

@@ -90,7 +90,7 @@ public final class WorkViewSql {
           .otherwise(inline(false))
           .as("is_reversed");
 
-  /** The declaration of the last attempt, or else the one with which the job was enqueued. */
+  /** The provider safety of the last attempt, or else the one with which the job was enqueued. */
   private static final Field<dev.handofffence.generated.enums.ProviderSafety> PROVIDER_SAFETY =
       coalesce(WORK_STATE.DECLARED_SAFETY, CONTRACT.PROVIDER_SAFETY).as(CONTRACT.PROVIDER_SAFETY);
 
@@ -101,8 +101,9 @@ public final class WorkViewSql {
       when(WORK_STATE.BLOCKED, keyOfBlockingJob()).as("blocked_by");
 
   /**
-   * Whether the job's callback or reconciler is failing. Only a suspended or pending job, which has
-   * a reason, is reconciled, so the second subquery is skipped for other jobs.
+   * Whether the job's callback or reconciler is failing. Only a suspended or pending job is
+   * reconciled, and only such a job has a value in {@code reason}, so the second subquery is
+   * skipped for other jobs.
    */
   private static final Field<Boolean> HAS_FAILING_CALL =
       field(isFailing("callback").or(WORK_STATE.REASON.isNotNull().and(isFailing("reconciler"))))

@@ -35,7 +35,10 @@ import org.jooq.Param;
 import org.jooq.impl.DSL;
 import org.jooq.impl.SQLDataType;
 
-/** Lists, runs, pauses and deletes schedules for operators. */
+/**
+ * Lists, runs, pauses and deletes schedules for operators. A <em>run</em> is one planned occurrence
+ * of a schedule, for which a worker enqueues a job.
+ */
 final class ScheduleAdminSql {
 
   /** The schedule name in a command, or the search text in {@link #LIST}. */
@@ -85,7 +88,10 @@ final class ScheduleAdminSql {
   static final Statement LIVE_MANIFESTS =
       Statement.ofRows(DSL.selectDistinct(LIVE_WORKER.MANIFEST).from(LIVE_WORKER));
 
-  /** False if the current period of a calendar schedule has already run. */
+  /**
+   * False if the schedule runs once per day, week or month, and the current one has already had its
+   * run.
+   */
   static final Param<Boolean> MAY_RUN = param("may_run", SQLDataType.BOOLEAN);
 
   static final Script REQUEST_RUN =
@@ -100,8 +106,9 @@ final class ScheduleAdminSql {
                   .returningResult(SCHEDULE.SCOPE_KEY)));
 
   /**
-   * Pauses a schedule. The row remembers only one pause. If no worker has skipped the runs of the
-   * previous pause yet, the new pause keeps the start of the previous one, so that those runs are
+   * Pauses a schedule. Workers skip the runs that were planned between {@code paused_at} and {@code
+   * resumed_at}, and the row stores only one such interval. If no worker has skipped the runs of
+   * the previous pause yet, the new pause keeps the old {@code paused_at}, so that those runs are
    * still skipped.
    */
   static final Script PAUSE =

@@ -89,7 +89,10 @@ final class ReportRelease {
     return new BulkCommand(in, audit).changeJobs(parts, Candidates.UNCONFIRMED);
   }
 
-  /** Counts the report's missing jobs whose conflict is still open. */
+  /**
+   * Counts the succeeded jobs that the report does not list, unless an operator has acknowledged
+   * that conflict.
+   */
   private long missingPayments() {
     Set<UUID> jobs = report.missing().stream().map(SettlementResult.Job::workId).collect(toSet());
     StoreConflicts conflicts = new StoreConflicts(context);
