@@ -1,10 +1,7 @@
 package dev.handofffence.test.soak;
 
-import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
 import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
-import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
 
-import dev.handofffence.ProviderSafety;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.test.soak.Operation.Status;
@@ -27,9 +24,6 @@ import java.util.function.BooleanSupplier;
  * applies to an order. Each {@code traffic} argument simulates the application's activity.
  */
 final class Failovers {
-
-  /** Half of the default idempotency window, less the attempt timeout. */
-  private static final Duration OLD_KEY_AGE = Duration.ofHours(11);
 
   private final Shop shop;
   private final Map<Order, Told> replicated = new HashMap<>();
@@ -88,9 +82,13 @@ final class Failovers {
     List<Deployment> reconciled = shop.deployments.stream().filter(Deployment::reconciles).toList();
     shop.database.startStandby();
     stopReplication();
+    Instant lostAfter = shop.now();
     traffic.run();
     promote("lossy");
     doubtFinishedJobs();
+    if (shop.random.nextInt(3) == 0) {
+      shop.runReviews(); // detects the failover, so that the pause is part of its replay period
+    }
     pause.run();
     List<Order> reported = new ArrayList<>();
     for (Order order : lostOrders()) {
@@ -106,8 +104,10 @@ final class Failovers {
     pause.run();
     shop.runWorker();
     shop.oracle.check();
-    if (shop.random.nextBoolean()) {
-      new Operator(shop).releaseManualJobs();
+    switch (shop.random.nextInt(4)) {
+      case 0 -> new Operator(shop).releaseWithoutRecord();
+      case 1, 2 -> new Recovery(shop, lostAfter).releaseOnTheRecords();
+      default -> {} // the losses stay open, and a later report may not cover them
     }
     acknowledge();
     // Evidence without a job protects these orders even after the replay period.
@@ -198,21 +198,20 @@ final class Failovers {
     }
     shop.journal.count("lost jobs that are repeated");
     shop.enqueue(order);
-    for (Operation lost : order.records.live()) {
-      ProviderSafety safety = order.deployment.endpoint().safety();
-      // A stalled worker can have recorded the failover long before this enqueue.
-      Instant replayEnd =
-          latest()
-              .detectedAt()
-              .plus(Duration.ofHours(hasReconciler && safety != MANUAL_RESOLUTION ? 12 : 1));
-      if (safety != RECONCILE_BEFORE_RETRY && shop.now().isAfter(replayEnd)) {
-        order.limits.add(KnownLimit.LATE_ENQUEUE);
-      } else if (safety == PROVIDER_KEYED
-          && !hasReconciler
-          && shop.now().isAfter(lost.request.sentAt().plus(OLD_KEY_AGE))) {
-        order.limits.add(KnownLimit.OLD_KEY_WITHOUT_RECONCILER);
-      }
+    // A worker can have recorded the failover long before this enqueue.
+    boolean isLookedUp =
+        hasReconciler && shop.now().isBefore(latest().detectedAt().plus(Duration.ofHours(12)));
+    if (!isLookedUp && order.records.live().stream().anyMatch(this::hasOldKey)) {
+      order.limits.add(KnownLimit.OLD_KEY);
     }
+  }
+
+  /** Whether half of the idempotency window, less the attempt timeout, has passed. */
+  private boolean hasOldKey(Operation operation) {
+    Endpoint endpoint = operation.request.endpoint();
+    Duration age = endpoint.window().dividedBy(2).minusHours(1);
+    return endpoint.safety() == PROVIDER_KEYED
+        && !shop.now().isBefore(operation.request.sentAt().plus(age));
   }
 
   private void doubtFinishedJobs() {

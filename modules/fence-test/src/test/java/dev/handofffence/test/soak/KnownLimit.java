@@ -19,17 +19,12 @@ enum KnownLimit {
   SLOW_LOST_REQUEST,
 
   /**
-   * A failover lost a job that had charged the customer, and the application enqueued it again only
-   * after the replay period.
-   */
-  LATE_ENQUEUE,
-  /**
-   * A keyed job without a reconciler charged the customer, and a failover then lost the job. The
-   * application enqueued the job again when more than half of the idempotency window had passed.
-   * The library has no record of the first charge, and assumes that at least half of the window
+   * A keyed job charged the customer, and a failover then lost the job. The application enqueued it
+   * again when more than half of the idempotency window had passed. If the contract has no
+   * reconciler, or the failover is 12 hours old, the library assumes that half of the window
    * remains. It may therefore repeat the request after the provider has forgotten the provider key.
    */
-  OLD_KEY_WITHOUT_RECONCILER,
+  OLD_KEY,
   /**
    * A failover lost an attempt together with every sign of the release that made it, and a release
    * with another endpoint then took over the job.

@@ -134,7 +134,7 @@ final class Operator {
    * Resolves the jobs whose lost attempts the providers' records show, and releases all other
    * suspended jobs. The library must refuse those that have an unanswered attempt of their own.
    */
-  void releaseManualJobs() {
+  void releaseWithoutRecord() {
     List<WorkRevision> others = new ArrayList<>();
     for (Order order : shop.oracle.openOrders()) {
       WorkView job = shop.oracle.job(order).orElseThrow();
@@ -147,9 +147,9 @@ final class Operator {
         resolve(order, job);
       }
     }
-    shop.journal.log("the operator releases the manual jobs");
+    shop.journal.log("the operator releases jobs without a record");
     CommandResult result = shop.operator().failovers().release(WorkFilter.exactly(others), AUDIT);
-    shop.journal.count("released jobs", result.changed());
+    shop.journal.count("jobs released without a record", result.changed());
   }
 
   /** Withdraws the effect of a job whose reversal the provider has not reported. */

@@ -10,7 +10,7 @@ import java.util.Set;
  *
  * @param canceled whether the job was canceled, and no operator has overridden that
  * @param startTime the time before which the job must not send
- * @param processing the references of the operations that a lookup has reported as pending
+ * @param processing the references of the operations that a lookup or a report has called pending
  * @param successes the references of the operations whose success was reported
  * @param reversals the references of the operations whose reversal was reported
  * @param marks what the oracle has seen of the job
@@ -30,8 +30,8 @@ record Told(
     /** A failover followed {@link #FINISHED_WITHOUT_EFFECT}. */
     DOUBTED_BY_FAILOVER,
     /**
-     * An attempt reported an open outcome after {@link #FINISHED_WITHOUT_EFFECT}, or a new success
-     * followed {@link #DOUBTED_BY_FAILOVER}.
+     * An attempt or a report had an open outcome after {@link #FINISHED_WITHOUT_EFFECT}, or a new
+     * success followed {@link #DOUBTED_BY_FAILOVER}.
      */
     REPORTED_LATE,
     /** A conflict has disputed a success since the effect was last known. */
