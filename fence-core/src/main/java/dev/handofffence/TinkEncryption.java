@@ -41,7 +41,7 @@ public final class TinkEncryption {
       throw Arguments.invalid(
           "digestKey must never be rotated, but its keyset has " + digestKey.size() + " keys");
     }
-    primaryKeyId("digestKey", digestKey);
+    primaryKeyId("digestKey", digestKey); // throws unless the key is enabled and primary
     try {
       register();
       Keys keys =
@@ -54,7 +54,7 @@ public final class TinkEncryption {
                   .collect(Collectors.toUnmodifiableSet()),
               dataKeys.getPrimitive(RegistryConfiguration.get(), Aead.class),
               digestKey.getPrimitive(RegistryConfiguration.get(), PrfSet.class));
-      keys.digest(new byte[0]);
+      keys.digest(new byte[0]); // fails now if the PRF cannot produce 32 bytes
       return keys;
     } catch (GeneralSecurityException e) {
       throw new FenceException(

@@ -51,7 +51,10 @@ final class CommitTrackerSql {
   /** The time of the last claim that the worker has received. */
   static final Param<Instant> RECEIVED_UNTIL = param("received_until", SQLDataType.INSTANT);
 
-  /** Whether a failover has just happened; null if no counter update was stored. */
+  /**
+   * Whether a failover is so recent that the worker should update its counter again soon; null if
+   * no counter update was stored.
+   */
   static final Field<Boolean> FOLLOWS_FAILOVER =
       Routines.trackCommit(
               ClaimSql.OWNER,
@@ -66,6 +69,10 @@ final class CommitTrackerSql {
               GENERATIONS)
           .as("follows_failover");
 
+  /**
+   * Stores the worker's next counter update, and its answers to the failovers since its last one.
+   * Does nothing if this worker may not use the store.
+   */
   static final Statement TRACK =
       Statement.ofRows(select(FOLLOWS_FAILOVER).where(StoreSql.IS_USABLE_BY_KEY));
 

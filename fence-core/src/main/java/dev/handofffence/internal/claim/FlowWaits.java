@@ -60,8 +60,9 @@ public final class FlowWaits {
   private final Map<String, Long> restrictedAt = new ConcurrentHashMap<>();
 
   /**
-   * The time of each contract's latest {@link Failure} within the last second. It restricts even a
-   * contract without a provider.
+   * When a send that cannot safely be repeated has last failed, by contract key. Such a failure
+   * restricts its contract for a second. {@link #restrictedAt} is not enough for that, because it
+   * has no entry for a contract for which no claim has returned a provider name.
    */
   private final Map<Long, Long> failedAt = new ConcurrentHashMap<>();
 
@@ -160,6 +161,7 @@ public final class FlowWaits {
         providerOf(contractKey), (name, at) -> sentAt - at > RECHECK_NANOS ? null : at);
   }
 
+  /** Returns the provider's name, or an empty string if no claim has returned one. */
   private String providerOf(long contractKey) {
     return providers.getOrDefault(contractKey, "");
   }

@@ -53,7 +53,7 @@ final class RouteSql {
   /**
    * Writes the routes. Most are usually unchanged, and the statement skips those without locking
    * their rows. It writes the others in the order of their keys, so that two workers cannot
-   * deadlock.
+   * deadlock. It writes nothing if the store's ID, epoch or schema version is not the expected one.
    */
   static final Statement STORE = store();
 
@@ -74,6 +74,8 @@ final class RouteSql {
                 .from(ROUTE)
                 .where(ROUTE.SCOPE_KEY.eq(SCOPE_KEY.field()))
                 .and(ROUTE.CONTRACT_NAME.eq(CONTRACT.field())));
+    // The column changed_at records only changes of the destination or the safety, not of the
+    // window.
     Condition hasChanged =
         ROUTE
             .DESTINATION

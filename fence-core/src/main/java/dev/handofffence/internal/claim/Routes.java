@@ -41,6 +41,11 @@ final class Routes {
     this.destinations = destinations;
   }
 
+  /**
+   * Returns the route of a contract in a scope.
+   *
+   * @param scope the scope's name; null if it was not found, which leaves the destination unknown
+   */
   Route of(WorkContract<?, ?> contract, long scopeKey, @Nullable String scope) {
     try {
       String destination = scope == null ? null : destinations.apply(contract.name(), scope);
@@ -60,6 +65,10 @@ final class Routes {
         .toList();
   }
 
+  /**
+   * Whether this worker has stored the same route recently. An unchanged route is stored again
+   * after {@link TimeLimits#DECLARATION_INTERVAL}, because another worker may have replaced it.
+   */
   private boolean isStored(Route route) {
     Stored last = stored.get(route.key());
     return last != null

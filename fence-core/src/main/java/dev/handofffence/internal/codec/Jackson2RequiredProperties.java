@@ -50,6 +50,8 @@ final class Jackson2RequiredProperties extends DelegatingDeserializer {
 
   @Override
   public Object deserialize(JsonParser parser, DeserializationContext context) throws IOException {
+    // A bean that is stored as a scalar or an array has no property names to check. For an object,
+    // Jackson may have read past the opening brace already, for example to find its type.
     if (parser.currentToken().isScalarValue() || parser.hasToken(JsonToken.START_ARRAY)) {
       return super.deserialize(parser, context);
     } else if (parser.hasToken(JsonToken.START_OBJECT)) {
@@ -121,6 +123,11 @@ final class Jackson2RequiredProperties extends DelegatingDeserializer {
         .anyMatch(member -> condition.test(member.getAnnotated()));
   }
 
+  /**
+   * Whether the JSON must have a property. It need not if the codec never writes the property,
+   * because that has neither a getter nor a field, or is a reference back to the parent. Nor need
+   * it if the property has a Kotlin default value or is declared as optional.
+   */
   private static boolean isRequired(BeanPropertyDefinition property) {
     var reference = property.findReferenceType();
     return (property.hasGetter() || property.hasField())

@@ -52,6 +52,8 @@ final class Jackson2StrictReading extends BeanDeserializerModifier {
   @Override
   public JsonDeserializer<?> modifyDeserializer(
       DeserializationConfig config, BeanDescription description, JsonDeserializer<?> deserializer) {
+    // A record gets all its properties through its constructor, whose required parameters Jackson
+    // checks itself.
     if (deserializer instanceof BeanDeserializerBase && !description.getBeanClass().isRecord()) {
       Class<?> built =
           builtTypes.getOrDefault(description.getBeanClass(), description.getBeanClass());
@@ -99,6 +101,7 @@ final class Jackson2StrictReading extends BeanDeserializerModifier {
     @Override
     public Object deserialize(JsonParser parser, DeserializationContext context)
         throws IOException {
+      // The comparison below covers a single token, so a JSON object is read without it.
       if (parser.hasToken(JsonToken.START_OBJECT)) {
         return super.deserialize(parser, context);
       }

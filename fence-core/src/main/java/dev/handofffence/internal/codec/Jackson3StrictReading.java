@@ -55,6 +55,7 @@ final class Jackson3StrictReading extends ValueDeserializerModifier {
       DeserializationConfig config,
       BeanDescription.Supplier description,
       ValueDeserializer<?> deserializer) {
+    // Jackson itself checks the required parameters of a constructor, which covers records.
     if (deserializer instanceof BeanDeserializerBase && !description.getBeanClass().isRecord()) {
       Class<?> built =
           builtTypes.getOrDefault(description.getBeanClass(), description.getBeanClass());
@@ -114,6 +115,7 @@ final class Jackson3StrictReading extends ValueDeserializerModifier {
 
     @Override
     public Object deserialize(JsonParser parser, DeserializationContext context) {
+      // The comparison below needs a single token, so a JSON object is read unchecked.
       if (parser.hasToken(JsonToken.START_OBJECT)) {
         return super.deserialize(parser, context);
       }

@@ -19,7 +19,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Reports that one call of a completion callback or a reconciler has failed. Logs the failure,
  * notifies the application's {@code WorkListener} and stores the error. If a call times out and
- * then throws, only the first failure is reported. Thread-safe.
+ * then throws, only the first failure is reported. It also supplies the call's logging context, and
+ * warns if the previous call has never ended. Thread-safe.
  */
 public final class CallReporter {
 

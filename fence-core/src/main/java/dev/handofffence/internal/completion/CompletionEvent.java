@@ -121,7 +121,7 @@ record CompletionEvent(
         new EventBacklog(row.name(), row.key(), work.claim().scopeKey()),
         JobEvent.of(row.name(), work.claim().scope(), work.claim().workId(), 1, work.headers()),
         claimed.revision(),
-        claimed.serverStart(),
+        claimed.serverStart(), // the whole version of a job that has succeeded at its first claim
         job,
         MAX_BATCH_SIZE,
         System.nanoTime());

@@ -29,11 +29,15 @@ import org.slf4j.LoggerFactory;
  *
  * <p>This class stores the entries about providers. While a live worker lists another value for the
  * same name, as in a rolling deployment, the store keeps that one. This class then tries again
- * later, and reports the entries that are not in effect. Only {@link #issue} is thread-safe.
+ * later, and reports the entries that are not in effect. It also has the {@link HandlerManifest}
+ * store which contracts have a reconciler or a completion callback. Only {@link #issue} is
+ * thread-safe.
  */
 public final class Manifest {
   private static final Logger LOG = LoggerFactory.getLogger(Manifest.class);
   private static final Duration CHECK_INTERVAL = Duration.ofMinutes(1);
+
+  /** The end of the entry of a contract that declares no provider. */
   private static final String NO_PROVIDER = " -";
 
   private final Leases leases;

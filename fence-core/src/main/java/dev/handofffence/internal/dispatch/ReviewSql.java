@@ -128,7 +128,8 @@ final class ReviewSql {
             AFTER_CONTRACT.as(JOB.CONTRACT_KEY),
             AFTER_SCOPE.as(JOB.SCOPE_KEY),
             inline(0).as(STEP));
-    // The anchor declares the columns that the recursive term refers to.
+    // The recursive term refers to its own CTE, which cannot be built before that term. So group is
+    // a placeholder with the CTE's name and columns. Its own query is never rendered.
     Table<?> group = name("visited").as(select(anchor.getSelect()));
     Field<Integer> step = column(group, STEP);
     // Step 2: jump to the first job of the next group, up to POOL_SIZE times.

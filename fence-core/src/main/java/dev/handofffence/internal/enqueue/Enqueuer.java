@@ -46,6 +46,8 @@ public final class Enqueuer {
   public List<EnqueueResult> enqueue(
       Connection transaction, String scope, List<WorkRequest<?, ?>> requests) throws SQLException {
     List<NewWork> jobs = encoder.encode(scope, requests);
+    // Only a batch can be inserted in part, so only a batch pays for the two round trips of a
+    // savepoint.
     return jobs.size() <= 1
         ? sendAll(transaction, EnqueueSql.CALLER_TRANSACTION, jobs)
         : SAVEPOINT.run(

@@ -36,6 +36,9 @@ final class NotInsertedSql {
    * log, which makes this transaction's commit wait for the synchronous standby. The standby
    * receives the log in order, so by then it has the job too. The lock mode, FOR KEY SHARE, does
    * not block updates of the job's state.
+   *
+   * <p>If another transaction holds a conflicting lock, the query skips the job instead of waiting.
+   * The caller then sees no existing job, and tries the insert again.
    */
   private static final Table<?> EXISTING =
       FindJobSql.byKey(

@@ -106,7 +106,10 @@ final class RequestTable {
     return column(name, SQLDataType.BIGINT, job -> ArrayColumn.micros(value.apply(job)));
   }
 
-  /** Converts the request's priority to a rank. Returns null for the default priority. */
+  /**
+   * Converts the request's priority to a rank, of which the lowest runs first. Returns null for the
+   * default priority.
+   */
   private static @Nullable Integer rank(WorkRequest<?, ?> request) {
     return request.priority() == WorkRequest.DEFAULT_PRIORITY
         ? null

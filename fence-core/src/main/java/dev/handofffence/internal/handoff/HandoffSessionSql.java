@@ -22,7 +22,8 @@ import org.jooq.impl.SQLDataType;
 /**
  * The savepoints and session settings of a fence call. The fence shares its connection with the
  * application's handoff callback. The fence reads the settings before the callback, so that it can
- * detect changes and restore the original values afterward.
+ * detect changes and restore the original values afterward. This class also has the SQL assertions
+ * with which the fence's statements stop a handoff.
  */
 final class HandoffSessionSql {
 

@@ -94,7 +94,7 @@ public final class Rechecks {
       } catch (RuntimeException e) {
         LOG.debug(
             "Job {}: failed to check a delayed send: {}", claim.workId(), Failures.describe(e));
-        isAsked = false;
+        isAsked = false; // makes the waiting sender repeat the query
       }
     }
   }

@@ -21,11 +21,16 @@ import org.jspecify.annotations.Nullable;
 final class SingleUseFence implements Handoff.Fence {
 
   private final InvocationFence fence;
+
+  /** Warns if the transaction bypasses the transaction manager of the application's framework. */
   private final Consumer<Configuration> beforeCallback;
+
   private final WorkContext.Callback callback;
   private final CancellationToken token;
   private final AtomicBoolean isUsed = new AtomicBoolean();
   private final AtomicReference<@Nullable RuntimeException> firstFailure = new AtomicReference<>();
+
+  /** Null until {@link #execute} has prepared the handoff. */
   private volatile @Nullable HandoffResult prepared;
 
   SingleUseFence(
@@ -54,7 +59,7 @@ final class SingleUseFence implements Handoff.Fence {
       firstFailure.compareAndSet(
           null, new DataAccessException("The handoff's transaction failed", e));
     } finally {
-      isUsed.set(true);
+      isUsed.set(true); // refuses a later call, in case the application has kept this fence
     }
     RuntimeException failure = firstFailure.get();
     if (failure != null) {
@@ -80,6 +85,7 @@ final class SingleUseFence implements Handoff.Fence {
             return callback.authorizeAndRecord(tx);
           };
       prepared = fence.prepare(transaction, checked, token);
+      // The last check before the application commits. A canceled attempt must roll back.
       token.throwIfCanceled();
     } catch (RuntimeException e) {
       firstFailure.compareAndSet(null, e);

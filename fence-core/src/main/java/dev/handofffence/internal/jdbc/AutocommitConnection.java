@@ -24,7 +24,8 @@ public final class AutocommitConnection {
 
   /**
    * Runs a function with a borrowed connection, then restores the connection's autocommit setting
-   * and closes the connection.
+   * and closes the connection. If the server turns out to be unavailable or read-only, this method
+   * also closes the physical connection, so that the pool replaces it.
    *
    * @param operation names the operation in error messages, such as "Rotating the epoch"
    * @throws FenceException DUR101 if the isolation level is not READ COMMITTED or a driver option
@@ -59,12 +60,14 @@ public final class AutocommitConnection {
       return action.apply(connection);
     } catch (SQLException e) {
       StoreConnection.abortIfUnavailable(connection, e);
+      // If the schema or a privilege is missing because this is a Citus data node, report that.
       DataNodeSql.throwIfExplains(connection, e);
       throw failure(connection, operation, e);
     } catch (RuntimeException e) {
       StoreConnection.abortIfUnavailable(connection, e);
       throw e;
     } catch (Error e) {
+      // An Error can leave unread responses on the socket, so the connection must not be reused.
       StoreConnection.abort(connection);
       throw e;
     } finally {

@@ -55,10 +55,16 @@ public final class AnswerSql {
 
   private AnswerSql() {}
 
-  /** Whether the effect in the view's row may differ from what the ledger would answer now. */
+  /**
+   * Whether the effect in the view's row may differ from what the ledger would answer now. That is
+   * so if a failover has not been recorded yet, or if the view shows "unknown" and does not mark
+   * that as current.
+   */
   public static boolean mayBeOutdated(Row row) {
+    // A job that is not ambiguous shows "unknown" while it runs. That needs no correction.
     boolean isOnlyRunning =
         "leased".equals(row.get(WORK_STATE.STATE)) && !row.get(WORK_STATE.AMBIGUOUS);
+    // A row has no state only if the store is inconsistent.
     return !isOnlyRunning
         && row.get(WORK_STATE.STATE) != null
         && (("unknown".equals(row.get(WORK_STATE.EFFECT)) && !row.get(WORK_STATE.IS_CURRENT))

@@ -142,6 +142,10 @@ public final class BoundRowsSql<S> {
     return List.copyOf(Objects.requireNonNull(table.getPrimaryKey()).getFields());
   }
 
+  /**
+   * Compares the columns of the primary key with their bound values. A column for which no value is
+   * bound is left out, so one object can match several rows.
+   */
   private Condition matches() {
     Field<Long> scopeKey = sameColumn(table, WORK.SCOPE_KEY);
     Condition matches = scopeKeyEquals(scopeKey, get(scopeKey));

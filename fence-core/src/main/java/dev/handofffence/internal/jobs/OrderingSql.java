@@ -60,6 +60,10 @@ public final class OrderingSql {
                       .set(AppendJobs.JOBS, IDS.parameter())
                       .build())));
 
+  /**
+   * Unblocks the jobs, and wakes a worker for each. Does nothing if the store's ID, epoch or schema
+   * version is not the expected one, because the epoch number is then null.
+   */
   private static final Script UNBLOCK_POSTPONED =
       Script.of(
           WakeSql.notifyOnePerElement(

@@ -61,6 +61,7 @@ public record ReportRule(
    * does not cover, {@link Preconditions#releaseRefusal} refuses just that job.
    */
   private void checkPeriod(FailoverView failover) {
+    // Null if the failover has lost no send, so that there is no period to cover.
     Instant from = failover.reportFrom().orElse(null);
     if (from != null
         && failover.acknowledgedAt().isEmpty()

@@ -211,8 +211,7 @@ public final class Loop {
     try {
       // The last iteration succeeded, and now a privilege is missing. The session's database role
       // may have been replaced by another, as when credentials rotate. Only a new session shows
-      // whether a grant is
-      // really missing, so this failure is reported as a lost connection.
+      // whether a grant is really missing, so this failure is reported as a lost connection.
       boolean mayBeRetired = hasSucceeded && FailureKind.of(failure) == FailureKind.NOT_GRANTED;
       hasSucceeded = false;
       HealthIssue newIssue = mayBeRetired ? RETIRED_SESSION : HealthIssue.of(failure);

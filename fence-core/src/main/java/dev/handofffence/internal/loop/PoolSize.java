@@ -91,8 +91,9 @@ public final class PoolSize {
 
   /**
    * Returns the number of slots for completion callbacks, each of which holds a connection. They
-   * get as many as the handoffs, but no more than half of the connections that an idle worker
-   * leaves in the pool.
+   * get as many as the handoffs, up to the worker's concurrency, or {@link #MIN_CALLBACKS} if that
+   * is more. But they get no more than half of the connections that an idle worker leaves in the
+   * pool.
    */
   public static int forCallbacks(WorkerConfig config) {
     int max = Math.max(MIN_CALLBACKS, Math.min(config.concurrency(), forHandoffs(config)));

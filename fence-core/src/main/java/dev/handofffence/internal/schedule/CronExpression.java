@@ -129,6 +129,7 @@ final class CronExpression {
         addRange(values, match, part);
       }
     }
+    // Cron has both 0 and 7 for Sunday, but matches() uses DayOfWeek, which has only 7.
     if (part == Part.WEEKDAY && values.get(0)) {
       values.set(SUNDAY);
     }
@@ -139,6 +140,7 @@ final class CronExpression {
     int from = range.group("from") == null ? part.min : value(range.group("from"), part);
     int to = range.group("to") == null ? part.max : value(range.group("to"), part);
     int step = range.group("step") == null ? 1 : Integer.parseInt(range.group("step"));
+    // SUN is parsed as 0. At the end of a range such as FRI-SUN, it has to be 7.
     if (from > 0 && "SUN".equals(range.group("to"))) {
       to = SUNDAY;
     }

@@ -21,6 +21,8 @@ public final class Recurrence {
   private final String expression;
   private final String zone;
   private final Instant start;
+
+  // At most one of these is set. With neither, the expression is an interval and the zone is empty.
   private final @Nullable CronRule cron;
   private final @Nullable CalendarRule calendar;
 
@@ -129,6 +131,7 @@ public final class Recurrence {
     CalendarPeriod period = CalendarPeriod.parse(run.label());
     if (calendar != null && period != null) {
       PlannedRun following = calendar.runOf(period.next());
+      // A period that was already due at the change still runs, even if it precedes the new start.
       boolean awaitsStart = run.at().isBefore(start) && following.at().isBefore(start);
       if (!awaitsStart || !following.at().isAfter(changedAt)) {
         return following;

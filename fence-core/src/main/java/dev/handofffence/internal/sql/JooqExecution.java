@@ -38,7 +38,11 @@ final class JooqExecution implements ExecuteListener {
   private final Action readResults;
   private final Runnable afterExecute;
   private Phase phase = Phase.PREPARING;
+
+  /** The driver's exception, before a listener can translate it; null if there is none. */
   private @Nullable SQLException sqlFailure;
+
+  /** jOOQ's exception for a failed execution, before a listener can replace it; else null. */
   private @Nullable RuntimeException failure;
 
   @FunctionalInterface

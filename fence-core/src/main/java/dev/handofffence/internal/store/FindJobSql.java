@@ -64,7 +64,8 @@ public final class FindJobSql {
    * Finds a job by its key, which is stored in {@code idempotency_key}. A subquery looks up the
    * job's ID, and the outer query reads the job with that ID. The outer query repeats the condition
    * on {@code idempotency_key}, so that it stays fast even if the planner uses that column's index
-   * instead of the primary key.
+   * instead of the primary key. It does so twice, because the view {@code work_state} reads {@code
+   * work} again. {@code BETWEEN key AND key} matches the same rows as {@code =}.
    */
   private static final Statement FIND =
       Statement.ofRows(

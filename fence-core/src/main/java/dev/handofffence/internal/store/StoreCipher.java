@@ -43,9 +43,16 @@ public final class StoreCipher {
   /** The tag of a payload that was stored before encryption was turned on. */
   private static final byte[] OLDER_THAN_ENCRYPTION = {1};
 
+  /** Null if this process has no keys, which does not mean that the store is unencrypted. */
   private final @Nullable Encryption keys;
+
+  /** Identifies the key with which this process computes digests; empty if it has no keys. */
   private final byte[] ownDigestKeyId;
+
+  /** Identifies the digest key that the store requires; empty until encryption is seen to be on. */
   private volatile ByteBuffer storedDigestKeyId = ByteBuffer.wrap(EMPTY);
+
+  /** Whether the store was fully encrypted at its last check. */
   private volatile boolean refusesPlaintext;
 
   public StoreCipher(@Nullable Encryption keys) {
@@ -222,7 +229,10 @@ public final class StoreCipher {
     }
   }
 
-  /** Encrypts the value of a stored form with the current key. */
+  /**
+   * Encrypts the value of a stored form with the current key, and keeps its tag. A payload that was
+   * not encrypted before gets the tag for which {@link #openResult} looks.
+   */
   public byte[] reseal(Place place, byte[] stored, byte[] value) {
     if (Envelope.isEncrypted(stored)) {
       return encrypt(place, Envelope.parse(stored).tag(), value);

@@ -53,6 +53,7 @@ record JdbcUrl(String address, Map<String, String> parameters) {
     @Override
     public JdbcUrl convert(String text) {
       String[] parts = text.split("\\?", 2);
+      // An @ or = in the address suggests credentials there, which toString() would not remove.
       if (parts[0].matches(".*[@=].*") || Driver.parseURL(text, null) == null) {
         throw new TypeConversionException(
             "expected jdbc:postgresql://HOST:PORT/DATABASE?NAME=VALUE&NAME=VALUE");

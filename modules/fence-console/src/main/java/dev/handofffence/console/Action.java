@@ -103,6 +103,7 @@ enum Action {
               + work.blockedBy().orElse("an earlier job")
               + ", and runs when that has finished.");
     }
+    // A retry also withdraws a cancellation request, so it changes such a job even if it is due.
     return work.isDue() && work.cancelRequestedAt().isEmpty()
         ? Optional.of("The job is already due.")
         : Optional.empty();

@@ -88,6 +88,9 @@ record Chart(List<Bucket> buckets, List<Series> series) {
     return series.stream().mapToLong(each -> each.at(bucket)).sum();
   }
 
+  /**
+   * Renders one interval. Its background is marked as a gap if the first series has no data for it.
+   */
   private Html bar(int index, long axisMax) {
     Bucket bucket = buckets.get(index);
     List<Html> layers = new ArrayList<>();

@@ -96,7 +96,10 @@ record ConfirmationPage(PageContext context, Submission submission) {
             context.link(back, "Go back")));
   }
 
-  /** Returns the submitted arguments of the action, sorted by name. */
+  /**
+   * Returns the submitted arguments of the action, sorted by name. Leaves out the hidden fields
+   * that the hosting server adds to every form, such as its own CSRF token.
+   */
   private Map<String, String> fields() {
     ConsoleRequest request = context.request();
     Map<String, String> fields = new TreeMap<>();
@@ -108,6 +111,10 @@ record ConfirmationPage(PageContext context, Submission submission) {
     return fields;
   }
 
+  /**
+   * Returns the text that the CSRF token of the confirmation signs. Each part is preceded by its
+   * length, so that different fields cannot result in the same text.
+   */
   private String subject(Map<String, String> fields) {
     return fields.entrySet().stream()
         .map(field -> delimited(field.getKey()) + delimited(field.getValue()))

@@ -148,6 +148,8 @@ record ConflictGroups(PageContext context) implements Submission {
                     .map(
                         each -> List.<Object>of(each.row.get(0), Labels.timestamp(each.recordedAt)))
                     .toList()));
+    // Only the conflicts that the user has seen may be acknowledged. So the form carries the time
+    // of the newest, which excludes later ones, and a digest that reveals any other change.
     return page.offer(
         "/attention",
         Plan.harmless("Acknowledge " + Labels.count(group.size(), "conflict", "conflicts"), details)
@@ -158,6 +160,7 @@ record ConflictGroups(PageContext context) implements Submission {
   @Override
   public ConsoleResponse execute() {
     List<Entry> group = submitted(Instant.parse(context.field("until")));
+    // An empty group is no error: its conflicts are already closed, as after a second click.
     if (!group.isEmpty() && !digest(group).equals(context.field("shown"))) {
       return ErrorPage.of(
           context.request(),

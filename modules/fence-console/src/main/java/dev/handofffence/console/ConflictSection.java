@@ -21,9 +21,11 @@ final class ConflictSection implements Submission {
   }
 
   List<Html> render(WorkDetails details) {
+    // A conflict leaves a history entry, so most pages can skip the query. A purged job has no
+    // history, so it always needs the query.
     if (!details.work().isPurged()
         && details.history().stream().noneMatch(entry -> entry.event().equals("conflict"))) {
-      return List.of(); // saves a query on most pages
+      return List.of();
     }
     return context.operator().conflicts(details.work()).stream().map(this::render).toList();
   }

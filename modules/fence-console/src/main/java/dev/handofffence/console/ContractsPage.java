@@ -28,6 +28,7 @@ final class ContractsPage {
     Map<String, List<WorkCount>> contracts =
         context.operator().counts().stream()
             .collect(Collectors.groupingBy(WorkCount::contract, TreeMap::new, Collectors.toList()));
+    // A contract whose jobs have all succeeded has no counts, but still gets a row.
     context
         .operator()
         .statistics(WorkStatistics.Period.HOUR)

@@ -56,6 +56,7 @@ final class FormTokens {
     String issued = request.parameter("issued").orElse("");
     String commandId = request.parameter("commandId").orElse("");
     String expected = sign(request.user(), subject, commandId, issued);
+    // The signature covers "issued", so that is only parsed if it is a number from this class.
     return MessageDigest.isEqual(
             expected.getBytes(StandardCharsets.UTF_8),
             request.parameter("token").orElse("").getBytes(StandardCharsets.UTF_8))
@@ -68,6 +69,7 @@ final class FormTokens {
       mac.init(new SecretKeySpec(secret, ALGORITHM));
       for (String part : List.of(user.name(), subject, commandId, issued)) {
         byte[] bytes = part.getBytes(StandardCharsets.UTF_8);
+        // With the length in front, no character can move from one part to the next unnoticed.
         mac.update((bytes.length + ":").getBytes(StandardCharsets.UTF_8));
         mac.update(bytes);
       }

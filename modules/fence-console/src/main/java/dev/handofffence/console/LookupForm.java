@@ -24,7 +24,12 @@ record LookupForm(PageContext context) implements Submission {
         : Html.EMPTY;
   }
 
-  /** Renders the button if a search selects waiting jobs, and shows one with a planned lookup. */
+  /**
+   * Renders the button for a search that shows a job with a planned lookup. The search must also
+   * select jobs by their state or their need for attention, because {@code retryCalls} brings
+   * forward the lookups of a search only if it selects pending or suspended jobs, or those that
+   * need attention.
+   */
   Html render(WorkFilter search, List<WorkView> shown) {
     boolean isAvailable =
         (search.hasAttentionCondition() || search.state().isPresent())

@@ -82,6 +82,7 @@ final class NeedsAttentionPage {
         "The oldest job has waited over five minutes for an earlier job with its ordering key.",
         late(counts, DisplayStatus.BLOCKED));
     addWorkers();
+    // The two sections after this list finished jobs that need no attention, so they do not count.
     if (sections.isEmpty()) {
       sections.add(Layout.messageBox("good", "Nothing is stuck."));
     }
@@ -119,6 +120,7 @@ final class NeedsAttentionPage {
 
   private void addJobs(String title, Object advice, Stream<WorkCount> matching) {
     List<WorkCount> counts = matching.toList();
+    // If every group is retrying or checking, show how long it has been failing instead of its age.
     boolean isFailing = counts.stream().noneMatch(count -> count.failingFor().isZero());
     addSection(
         title,
@@ -152,6 +154,8 @@ final class NeedsAttentionPage {
 
   /** Renders the size of a group as a link to its jobs. */
   static Html link(PageContext context, WorkCount count) {
+    // Unless the status already says that the jobs need attention, the search must ask for that. It
+    // would otherwise also find jobs with the same status that continue by themselves.
     boolean needsFlag = count.needsAttention() && count.status() != DisplayStatus.NEEDS_DECISION;
     return context.link(
         "/work?"

@@ -192,6 +192,7 @@ final class OverviewAlerts {
 
   private void addFailingCalls() {
     List<FailingCall.Count> calls = statistics.failingCalls();
+    // A failing call is urgent if it is a completion callback. All others are lookups.
     long callbacks =
         calls.stream().filter(Urgency::isUrgent).mapToLong(FailingCall.Count::count).sum();
     long lookups = calls.stream().mapToLong(FailingCall.Count::count).sum() - callbacks;

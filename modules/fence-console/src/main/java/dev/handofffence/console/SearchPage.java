@@ -56,8 +56,10 @@ final class SearchPage {
           Html.of("{}{}", form(), Layout.messageBox("bad", String.valueOf(e.getMessage()))));
     }
     List<WorkView> matches = result.jobs();
+    // A long search is shown in parts. The result is whole if it is both the first and the last.
     boolean isWhole = result.next().isEmpty() && cursor() == null;
     if (matches.size() == 1 && filter.namesJobs() && isWhole) {
+      // A search by key or ID has found a single job, so open that job's page.
       return ConsoleResponse.redirect(context.path(WorkPage.PATH + matches.get(0).workId()));
     }
     return context.page(

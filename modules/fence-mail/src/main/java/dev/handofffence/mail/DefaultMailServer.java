@@ -13,7 +13,10 @@ import jakarta.mail.Session;
 import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 
-/** A {@link MailServer} with fixed settings. */
+/**
+ * A {@link MailServer} with fixed settings. If the host or a credential is null, or the port is -1,
+ * that of the session applies.
+ */
 final class DefaultMailServer implements MailServer {
 
   private final Session session;
@@ -86,6 +89,10 @@ final class DefaultMailServer implements MailServer {
     return value == null || value.isEmpty() ? null : value;
   }
 
+  /**
+   * Copies a session, adds default timeouts, and overrides the options that affect a send's
+   * outcome. Requests for credentials are passed on to the original session.
+   */
   private static Session copy(Session original, String prefix) {
     Properties source = original.getProperties();
     Properties properties = new Properties();
@@ -96,9 +103,9 @@ final class DefaultMailServer implements MailServer {
     properties.putIfAbsent(prefix + "writetimeout", "120000");
     // A message must go to all recipients or to none, with one reply that says which.
     properties.put(prefix + "sendpartial", "false");
-    properties.put(prefix + "reportsuccess", "false");
-    properties.put(prefix + "chunksize", "-1");
-    properties.put(prefix + "quitwait", "false");
+    properties.put(prefix + "reportsuccess", "false"); // "true" would throw on success
+    properties.put(prefix + "chunksize", "-1"); // with chunks, each would get a reply
+    properties.put(prefix + "quitwait", "false"); // the reply to QUIT changes no outcome
     return Session.getInstance(
         properties,
         new Authenticator() {

@@ -54,6 +54,11 @@ final class ApplicationJooq implements SmartInitializingSingleton {
     configuration();
   }
 
+  /**
+   * Takes the bean that {@code fence.dsl-context} names. If that is not set ({@link #beanName} is
+   * null), takes the primary {@code DSLContext} if it uses the queue's database, or else the only
+   * bean that does. Plain {@code Configuration} beans count only if there is no {@code DSLContext}.
+   */
   private Configuration choose() {
     if (beanName != null) {
       return beans.getBean(beanName, DSLContext.class).configuration();

@@ -110,6 +110,8 @@ class ConsoleAutoConfiguration {
           "fence.console.path is set, but the operator role's credentials are missing.",
           "Set fence.operator.username and fence.operator.password.");
     }
+    // Without operator credentials, the check above passes only if the application uses one
+    // database role for everything. The console then uses the application's data source.
     FenceConsole console =
         FenceConsole.of(operator == null ? database.source() : database.as(operator));
     Credentials viewer = properties.viewer();

@@ -51,6 +51,7 @@ record ExceptionTranslation(Object target) implements InvocationHandler {
     }
     try {
       Object result = method.invoke(target, arguments);
+      // Workers read their settings from the result of unwrap(), so it must be the real queue.
       if (result instanceof WorkQueue view && !method.getName().equals("unwrap")) {
         return around(WorkQueue.class, view);
       }

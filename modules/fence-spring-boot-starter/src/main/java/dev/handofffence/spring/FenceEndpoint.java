@@ -28,6 +28,11 @@ final class FenceEndpoint {
   private static final Duration OVERDUE_AFTER = Duration.ofMinutes(1);
 
   private final List<Worker> localWorkers;
+
+  /**
+   * Null unless the application has a unique {@code WorkOperator} bean. The endpoint then shows
+   * only the health of this process's workers.
+   */
   private final @Nullable WorkOperator operator;
 
   FenceEndpoint(List<Worker> localWorkers, @Nullable WorkOperator operator) {

@@ -57,6 +57,8 @@ class MailAutoConfiguration {
           properties);
     }
     serverOf(mail); // invalid settings fail the startup
+    // Each attempt reads the sender's settings again, because they can change at run time, as with
+    // a password that is an access token.
     return MailServer.suppliedBy(() -> serverOf(mail));
   }
 

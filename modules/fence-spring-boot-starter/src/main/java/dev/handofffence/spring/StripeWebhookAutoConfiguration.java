@@ -34,6 +34,7 @@ class StripeWebhookAutoConfiguration {
 
   private static final Logger LOG = LoggerFactory.getLogger(StripeWebhookAutoConfiguration.class);
 
+  /** Returns the endpoint, or null, which registers none, if no webhook secret is configured. */
   @Bean
   @Nullable RouterFunction<ServerResponse> fenceStripeWebhook(
       FenceProperties properties,

@@ -14,8 +14,12 @@ final class Tenancy {
 
   static final String DEFAULT_SCOPE = "default";
 
+  /** Null if the application has only one store. */
   private final @Nullable StoreRouting routing;
+
+  /** With a routing, the store whose jobs this process runs, or null if it only enqueues. */
   private final @Nullable String localStore;
+
   private final BeanFactory beans;
 
   /**

@@ -65,6 +65,8 @@ final class ItemizedReport {
     try (CsvReader<CsvRecord> csv = CsvReader.builder().detectBomHeader(true).ofCsvRecord(file)) {
       Iterator<CsvRecord> rows = csv.iterator();
       var report = new ItemizedReport(rows.hasNext() ? rows.next().getFields() : List.of(), types);
+      // The file counts as the period's report if at least one row is from that period, or if it
+      // has no rows.
       boolean isOfPeriod = !rows.hasNext();
       while (rows.hasNext()) {
         CsvRecord row = rows.next();
@@ -85,6 +87,8 @@ final class ItemizedReport {
   }
 
   private void add(CsvRecord row) {
+    // Only the row of a card charge proves a success. Debits and refunds get their rows while they
+    // are still pending.
     boolean isCard = field(row, METHOD).equals("card");
     switch (field(row, CATEGORY)) {
       case "charge" -> add(row, Kind.PAYMENT.object, PAYMENT_INTENT, isCard);
@@ -126,6 +130,7 @@ final class ItemizedReport {
     return row.getField(header.indexOf(column));
   }
 
+  /** Returns the metadata keys with which an operation of this kind names its job. */
   private static Stream<String> entries(Kind kind) {
     return Stream.of(kind.providerKey, kind.contract, kind.scope);
   }

@@ -60,6 +60,7 @@ record PaymentRequest(PaymentIntentCreateParams params) implements Request {
 
   @Override
   public Optional<Listing> list(StripeClient stripe, RequestOptions options) {
+    // The list is that of the customer's payments. Without a customer, only the search remains.
     if (params.getCustomer() == null || params.getCustomer().isEmpty()) {
       return Optional.empty();
     }
@@ -82,6 +83,7 @@ record PaymentRequest(PaymentIntentCreateParams params) implements Request {
             .build();
     return Optional.of(
         after -> {
+          // Only the first page is read. The query matches just the payments of one job.
           var page = stripe.v1().paymentIntents().search(search, options);
           return new Page(page.getData().stream().map(Operation::of).toList(), false);
         });

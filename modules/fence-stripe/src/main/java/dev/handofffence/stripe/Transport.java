@@ -59,6 +59,10 @@ final class Transport extends com.stripe.net.HttpClient {
     this.timeout = timeout;
   }
 
+  /**
+   * Builds a client that runs the send check. It has no read or write timeout, because {@link
+   * #request} limits the duration of the whole call.
+   */
   static OkHttpClient configure(OkHttpClient.Builder http) {
     return SendChecks.install(http)
         .dispatcher(THREADS)
@@ -123,6 +127,8 @@ final class Transport extends com.stripe.net.HttpClient {
         .map()
         .forEach((name, values) -> headers.addUnsafeNonAscii(name, String.join(",", values)));
     var builder = new okhttp3.Request.Builder().url(request.url()).headers(headers.build());
+    // A GET has no effect and needs no send check. Any other request carries the check as a tag,
+    // because the check belongs to this thread, and the request is written on another.
     if (request.method() != RequestMethod.GET) {
       builder
           .method(request.method().name(), new Form(request.content()))
@@ -149,6 +155,8 @@ final class Transport extends com.stripe.net.HttpClient {
       try {
         return super.request(request, type);
       } catch (StripeException | RuntimeException e) {
+        // Keep the exception if no response has arrived, or if the SDK has read it as a Stripe
+        // error.
         if (lastResponse == null
             || (e instanceof StripeException error && error.getStripeError() != null)) {
           throw e;

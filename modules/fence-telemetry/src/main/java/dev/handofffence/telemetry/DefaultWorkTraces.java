@@ -53,6 +53,12 @@ final class DefaultWorkTraces implements WorkTraces {
 
   private record ActiveSpan(Span span, Scope scope) {}
 
+  /**
+   * Creates the listener.
+   *
+   * @param continuesTrace whether a job's first attempt joins the trace that enqueued the job.
+   *     Every other attempt starts a new trace with a link to that one.
+   */
   DefaultWorkTraces(Tracer tracer, boolean continuesTrace) {
     this.tracer = tracer;
     this.continuesTrace = continuesTrace;

@@ -68,7 +68,8 @@ final class HeldOutput implements AutoCloseable {
   }
 
   /**
-   * If another test has replaced a stream since, ours stays beneath it and passes everything on.
+   * Restores the standard streams, and prints the held output. If another test has replaced a
+   * stream since, ours stays beneath it and passes everything on.
    */
   @Override
   public void close() {

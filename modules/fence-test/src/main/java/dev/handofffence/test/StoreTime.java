@@ -16,8 +16,12 @@ import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
 /**
- * The simulated clock of a test's store. The database clock cannot be set, so this class advances
- * time by moving stored timestamps into the past. It also lists and deletes jobs for the test kit.
+ * The test kit's direct access to a test's store, as the owner of its tables. It simulates the
+ * store's clock, finds out what is due, and lists and deletes jobs.
+ *
+ * <p>The database clock cannot be set, so this class advances time by moving stored timestamps into
+ * the past. It also starts the threads of the kit's workers. A {@link FakeProvider} that is called
+ * on one of them finds the store's clock that way, and its own time then advances with it.
  */
 final class StoreTime {
 

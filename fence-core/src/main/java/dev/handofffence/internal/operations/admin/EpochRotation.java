@@ -56,6 +56,8 @@ final class EpochRotation {
               }
               return execute(connection, binds);
             });
+    // If another rotation came first or the schema version does not fit, the update has changed
+    // nothing, without an error. Checking the row against the new epoch reports that.
     StoreCheck.requireForCaller(
         StoreSql.store(storeRows), new StoreIdentity(store.getStoreId(), next));
 

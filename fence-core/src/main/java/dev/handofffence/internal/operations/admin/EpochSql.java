@@ -41,8 +41,10 @@ final class EpochSql {
       SessionSettings.function("pg_postmaster_start_time", SQLDataType.INSTANT);
 
   /**
-   * Lists the connected workers of the expected epoch. A copy that was just restored from a
-   * snapshot has recent heartbeats too, so only those since the server's start count.
+   * Lists the live workers of the expected epoch that are connected to this server. A worker shows
+   * that by its session. One behind a pooler has no session of its own, so its heartbeat counts
+   * instead. That heartbeat must be newer than the server's start, because a copy that was just
+   * restored from a snapshot has recent heartbeats too.
    */
   static final Statement CONNECTED_WORKERS =
       Statement.ofRows(

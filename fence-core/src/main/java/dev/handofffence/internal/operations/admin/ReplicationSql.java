@@ -32,6 +32,11 @@ final class ReplicationSql {
   static final Script SET_SYNCHRONOUS =
       Script.of(PREAMBLE, Statement.of(update(SERVER).set(SERVER.SYNCHRONOUS, ENABLED)));
 
+  /**
+   * Turns snapshot detection on or off. Detection takes a missing row in {@code server_start} for a
+   * crash or a restored snapshot. The script therefore inserts that row, so that turning detection
+   * on does not itself look like a failover.
+   */
   static final Script SET_DETECT_SNAPSHOTS =
       Script.of(
           PREAMBLE,

@@ -107,6 +107,7 @@ final class Retention {
           new Binds().set(RetentionSql.POLICY, policy.toString()));
       RoundTrip.query(connection, RetentionSql.CONTRACT_NAMES)
           .forEach(row -> contracts.add(row.get(Tables.CONTRACT.NAME)));
+      // Warn when a purge starts, but not each time that it resumes.
       if (!cursors.containsKey(policy)) {
         policy.contracts().keySet().stream()
             .filter(name -> !contracts.contains(name))
@@ -189,6 +190,11 @@ final class Retention {
       return RetentionPolicy.of(work, keys);
     }
 
+    /**
+     * Deletes a batch of operator commands, which are kept as long as the keys of any contract. The
+     * last batch also deletes acknowledged foreign operations of that age, and records that the
+     * purge is complete.
+     */
     private Cursor removeCommands(Cursor cursor) throws SQLException {
       Duration ttl = policy.keys();
       for (RetentionPolicy each : policy.contracts().values()) {

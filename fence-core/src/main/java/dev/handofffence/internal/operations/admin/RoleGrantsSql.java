@@ -84,6 +84,7 @@ final class RoleGrantsSql {
       if (script == null) {
         throw new IllegalStateException("Missing class path resource " + RESOURCE);
       }
+      // Script adds the semicolons between statements, so the file's last one is removed.
       return new String(script.readAllBytes(), StandardCharsets.UTF_8)
           .strip()
           .replaceFirst(";$", "");

@@ -122,6 +122,10 @@ final class ConflictSql {
             .orderBy(ORDER.stream().map(each -> column(page, each).desc()).toList()));
   }
 
+  /**
+   * The history entry gets the lease generation 0. In the history, that number only orders entries
+   * that have the same time.
+   */
   private static Statement delete() {
     CommonTableExpression<?> deleted =
         name("deleted")

@@ -29,7 +29,10 @@ import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.impl.SQLDataType;
 
-/** Lists and acknowledges failovers. */
+/**
+ * Lists and acknowledges failovers, and declares them lossless. Also finds and counts the jobs that
+ * they may have affected.
+ */
 public final class FailoverSql {
   static final Param<Integer> ID = param("failover_id", SQLDataType.INTEGER);
 
@@ -37,6 +40,9 @@ public final class FailoverSql {
       Statement.ofRows(
           select(FAILOVER.fields()).from(FAILOVER).orderBy(FAILOVER.FAILOVER_ID.desc()));
 
+  /**
+   * Lists the workers that were registered at each failover, and whether they have confirmed it.
+   */
   static final Statement ANSWERS =
       Statement.ofRows(
           select(FAILOVER_ANSWER.fields())

@@ -71,7 +71,8 @@ public final class CountSql {
   private CountSql() {}
 
   /**
-   * Reads the rows that count jobs, largest first.
+   * Reads the rows that count jobs, largest first. Skips the rows without a number of jobs, because
+   * {@link #RECENT} also returns those that count failing calls.
    *
    * @param source the function that has returned the rows
    */

@@ -92,7 +92,11 @@ final class HistoryExportSql {
 
   private HistoryExportSql() {}
 
-  /** Returns empty for a row that supplies only the cursor. */
+  /**
+   * Converts a row. Returns empty for a row that supplies only the cursor.
+   *
+   * @param scope null for the {@link #STORE_EVENTS}, which belong to no scope
+   */
   static Optional<AuditEntry> entry(Row row, @Nullable String scope) {
     if (row.get(EVENT) == null) {
       return Optional.empty();
@@ -227,6 +231,8 @@ final class HistoryExportSql {
 
     // Find the audit record of an entry that a command has added. It is written right after the
     // entry, while the job is still locked, so it is the first matching record from that time on.
+    // Here, greatest() always equals performed_at. Like IS TRUE, it keeps the planner from using
+    // the index on that column instead of the one on the job.
     var command = OPERATOR_COMMAND;
     Table<?> record =
         select(command.LOGIN, command.ARGUMENTS)
@@ -304,6 +310,7 @@ final class HistoryExportSql {
             .select(JOB.stream().map(each -> column(job, each)).toList())
             .from(selectOne().asTable("one").leftJoin(lateral(job)).on(trueCondition()))
             .where(isInPeriod(column(page, command.PERFORMED_AT)))
+            // The job has been purged, or the join has found none.
             .and(Conditions.isNotTrue(condition(column(job, WORK_STATE.PURGED)).not()))
             .offset(inline(0))
             .asTable("events");

@@ -269,6 +269,10 @@ public final class WorkViewSql {
         .limit(limit);
   }
 
+  /**
+   * Returns the key of the first unfinished job with the same ordering key. It is null if that is
+   * the job itself, whose predecessor has finished but has not unblocked it yet.
+   */
   private static Field<String> keyOfBlockingJob() {
     Field<UUID> first = field(inOrder(WORK_STATE.SCOPE_KEY, WORK_STATE.ORDERING_KEY, inline(1)));
     return field(

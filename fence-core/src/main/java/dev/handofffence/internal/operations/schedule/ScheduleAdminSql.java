@@ -72,6 +72,10 @@ final class ScheduleAdminSql {
               .from(ALL_SCHEDULES)
               .groupBy(ALL_SCHEDULES.CONTRACT_NAME, STATUS));
 
+  /**
+   * A scope's key is a hash of its name. Comparing the names too keeps a command from changing the
+   * schedule of another scope with the same hash.
+   */
   private static final Condition KEY_BELONGS_TO_SCOPE =
       SCOPE_ID.eq(select(SCOPE.SCOPE_ID).from(SCOPE).where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY)));
 
@@ -85,6 +89,10 @@ final class ScheduleAdminSql {
               .and(KEY_BELONGS_TO_SCOPE)
               .forUpdate());
 
+  /**
+   * Reads what the live workers declare. A schedule that one of them declares must not be deleted,
+   * because that worker would store it again.
+   */
   static final Statement LIVE_MANIFESTS =
       Statement.ofRows(DSL.selectDistinct(LIVE_WORKER.MANIFEST).from(LIVE_WORKER));
 
@@ -139,6 +147,7 @@ final class ScheduleAdminSql {
 
   static ScheduleView view(Row row) {
     String expression = row.get(ALL_SCHEDULES.EXPRESSION);
+    // A schedule with a fixed interval has an empty zone, and a duration as its expression.
     String zone = row.get(ALL_SCHEDULES.ZONE);
 
     return new Views.ScheduleView(

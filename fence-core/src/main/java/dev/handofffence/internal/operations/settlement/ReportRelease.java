@@ -63,6 +63,8 @@ final class ReportRelease {
 
   CommandResult run(AuditInfo audit) {
     List<String> contracts = recording.settlement().contracts().stream().sorted().toList();
+    // A release concludes from a payment's absence that it was not made. Find the contracts that
+    // have jobs to release but no line at all, because the report may not cover them.
     List<String> unlisted =
         contracts.stream()
             .filter(contract -> !recording.listedContracts().contains(contract))
