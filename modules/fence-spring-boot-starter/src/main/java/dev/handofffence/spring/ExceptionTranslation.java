@@ -4,6 +4,7 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.operator.FailoverAdmin;
 import dev.handofffence.operator.FlowAdmin;
 import dev.handofffence.operator.ScheduleAdmin;
+import dev.handofffence.operator.SettlementAdmin;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkerAdmin;
 import java.lang.reflect.InvocationHandler;
@@ -30,6 +31,7 @@ record ExceptionTranslation(Object target) implements InvocationHandler {
       Set.of(
           WorkOperator.class,
           FlowAdmin.class,
+          SettlementAdmin.class,
           ScheduleAdmin.class,
           FailoverAdmin.class,
           WorkerAdmin.class);
