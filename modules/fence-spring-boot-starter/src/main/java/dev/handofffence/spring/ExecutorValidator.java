@@ -84,7 +84,10 @@ final class ExecutorValidator {
    */
   private static void rejectIncompleteDefinitions(ListableBeanFactory beans) {
     for (Class<?> step :
-        List.of(WorkDefinition.AuthorizationStep.class, WorkDefinition.CallStep.class)) {
+        List.of(
+            WorkDefinition.AuthorizationStep.class,
+            WorkDefinition.CallStep.class,
+            WorkDefinition.ValueStep.class)) {
       String[] names = beans.getBeanNamesForType(step);
       if (names.length > 0) {
         throw new SetupException(
