@@ -100,7 +100,12 @@ final class CommitTrackerSql {
               select(new FunctionCall(new RegisterRunOnce()).build())
                   .where(StoreSql.IS_USABLE_BY_KEY)));
 
-  /** For this long after a failover, a worker requeues the claims whose response it has lost. */
+  /**
+   * A claim can commit although its response never reaches the worker, so its jobs are leased but
+   * never start. Normally, those leases just expire. After a failover, another worker would then
+   * have to assume that their handoff records were lost, and their effect would become unknown. So
+   * for this long after a failover, the worker requeues such jobs itself.
+   */
   private static final Duration UNRECEIVED_CLAIM_PERIOD = Duration.ofHours(1);
 
   private static final Condition HAS_RECENT_FAILOVER =

@@ -13,8 +13,10 @@ import java.util.stream.Stream;
 /**
  * The time during which the application's workers ran without declaring a schedule that is now
  * overdue, for example because a release had removed it. The schedule was then switched off, so the
- * runs in this time are skipped, whereas those missed in an outage may be caught up. This does not
- * apply to calendar schedules.
+ * runs in this time are skipped, whereas those missed in an outage may be caught up.
+ *
+ * <p>A daily, weekly or monthly schedule must run once for every period, so {@link Firing} never
+ * skips its runs for this reason.
  */
 record UndeclaredTime(Instant from, Instant until) {
   /** An empty range, which contains no run. */

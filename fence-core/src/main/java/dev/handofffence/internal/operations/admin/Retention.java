@@ -1,7 +1,7 @@
 package dev.handofffence.internal.operations.admin;
 
-import static dev.handofffence.internal.operations.admin.RetentionSql.KEYS;
-import static dev.handofffence.internal.operations.admin.RetentionSql.WORK;
+import static dev.handofffence.internal.operations.admin.RetentionSql.JOB_BATCH;
+import static dev.handofffence.internal.operations.admin.RetentionSql.KEY_BATCH;
 import static dev.handofffence.internal.store.ScopedSql.NO_WORK;
 
 import dev.handofffence.generated.Tables;
@@ -208,17 +208,17 @@ final class Retention {
 
     private Cursor removeJobs(Cursor cursor) throws SQLException {
       Row batch = call(RetentionSql.REMOVE_WORK, binds(policyAt(cursor).work(), cursor));
-      examined += batch.get(WORK.EXAMINED);
-      jobs += batch.get(WORK.REMOVED);
-      return advance(cursor, batch.get(WORK.LAST_WORK));
+      examined += batch.get(JOB_BATCH.EXAMINED);
+      jobs += batch.get(JOB_BATCH.REMOVED);
+      return advance(cursor, batch.get(JOB_BATCH.LAST_WORK));
     }
 
     private Cursor removeKeys(Cursor cursor) throws SQLException {
       Row batch = call(RetentionSql.REMOVE_KEYS, binds(policyAt(cursor).keys(), cursor));
-      examined += batch.get(KEYS.EXAMINED);
-      keys += batch.get(KEYS.REMOVED);
+      examined += batch.get(KEY_BATCH.EXAMINED);
+      keys += batch.get(KEY_BATCH.REMOVED);
 
-      return advance(cursor, batch.get(KEYS.LAST_WORK));
+      return advance(cursor, batch.get(KEY_BATCH.LAST_WORK));
     }
 
     private Row call(Statement function, Binds binds) throws SQLException {
