@@ -59,8 +59,9 @@ public final class DescriptionSql {
   public static Map<UUID, String> descriptions(OperatorContext context, List<WorkView> jobs) {
     StoreCipher cipher = context.cipher();
     Map<UUID, String> descriptions = new HashMap<>();
+    List<WorkView> described = jobs.stream().filter(DescriptionSql::mayHaveDescription).toList();
     // Each job may be in another scope.
-    for (List<WorkView> batch : OperatorContext.batches(jobs, OperatorContext.SCOPES_PER_QUERY)) {
+    for (List<WorkView> batch : OperatorContext.batches(described, OperatorContext.SCOPES_PER_QUERY)) {
       List<Long> scopes = batch.stream().map(job -> ScopeKey.of(job.scope())).distinct().toList();
       for (Row row : context.queryScopes(scopes, DESCRIPTIONS, LISTED.bind(new Binds(), batch))) {
         WorkView job = batch.get(LISTED.indexOf(row));
@@ -72,6 +73,11 @@ public final class DescriptionSql {
       }
     }
     return Map.copyOf(descriptions);
+  }
+
+  /** The application may pass its own implementation of the view, which is then looked up. */
+  private static boolean mayHaveDescription(WorkView job) {
+    return !(job instanceof WorkSnapshot snapshot) || snapshot.hasDescription();
   }
 
   /** Returns the labels of a job, sorted by name. */

@@ -21,6 +21,7 @@ record WorkSnapshot(
     String scope,
     String key,
     boolean isPurged,
+    boolean hasDescription,
     String contract,
     int contractVersion,
     ProviderSafety providerSafety,
