@@ -3,9 +3,9 @@ package dev.handofffence.internal.attempt;
 import java.time.Duration;
 
 /**
- * A lease by the worker's own clock. The database decides whether a lease is valid; this class only
- * schedules renewals and cancellation. All times are values of {@link System#nanoTime()}.
- * Thread-safe.
+ * A lease by the worker's own clock. The database decides whether a lease is valid. The worker uses
+ * this estimate to time its own steps, such as renewing the lease and canceling the attempt. All
+ * times are values of {@link System#nanoTime()}. Thread-safe.
  */
 final class LocalLease {
 

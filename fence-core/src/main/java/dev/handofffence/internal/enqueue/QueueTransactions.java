@@ -67,8 +67,9 @@ public record QueueTransactions(
   }
 
   /**
-   * Runs statements in the caller's transaction. Throws DUR101 if the transaction is read-only, has
-   * completed or was never started, because the writes could not be committed with it.
+   * Runs statements in the caller's transaction. Throws {@code TRANSACTION_REQUIRED} if the
+   * transaction is read-only, has completed or was never started, because the writes could not be
+   * committed with it.
    */
   public <T> T join(String operation, SqlFunction<T> statements) {
     return onCallersConnection(

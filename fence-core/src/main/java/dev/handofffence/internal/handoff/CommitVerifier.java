@@ -45,9 +45,9 @@ public final class CommitVerifier {
   /**
    * Throws {@link HandoffNotCommittedException} unless the commit is verified.
    *
-   * @throws FenceException DUR103 if the store or its synchronous standby is unreachable, DUR115 if
-   *     the data source connects to a different store or to a standby, DUR108 if the epoch is not
-   *     the expected one
+   * @throws FenceException {@code STORE_UNAVAILABLE} if the store or its synchronous standby is
+   *     unreachable, {@code STORE_MISMATCH} if the data source connects to a different store or to
+   *     a standby, {@code EPOCH_MISMATCH} if the epoch is not the expected one
    */
   void requireCommitted(Claim claim, HandoffDecision handoff) {
     TransactionOutcome outcome = query(connection -> outcome(connection, claim, handoff));

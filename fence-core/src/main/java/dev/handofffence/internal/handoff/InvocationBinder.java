@@ -53,7 +53,7 @@ public final class InvocationBinder {
    * Creates an invocation whose fence is not active yet. The first call opens a connection to read
    * the database's address from the connection's JDBC URL.
    *
-   * @throws dev.handofffence.FenceException DUR103 if no connection is available
+   * @throws dev.handofffence.FenceException {@code STORE_UNAVAILABLE} if no connection is available
    */
   public Invocation prepare(Claim claim, Invocation.Limits limits) {
     settings.endpoints().discover();

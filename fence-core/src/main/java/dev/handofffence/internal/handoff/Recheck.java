@@ -8,8 +8,9 @@ import java.util.function.BooleanSupplier;
 @FunctionalInterface
 public interface Recheck {
   /**
-   * Returns why the handoff no longer authorizes a send, or empty if it still does. Returns DUR103
-   * if {@code keepsWaiting} turns false before the store has answered.
+   * Returns why the handoff no longer authorizes a send, or empty if it still does. The database
+   * may be slow to answer, so the caller can give up by making {@code keepsWaiting} return false.
+   * The result is then {@link Problem#STORE_UNAVAILABLE}.
    */
   Optional<Problem> refusal(long handoffId, BooleanSupplier keepsWaiting);
 }

@@ -28,8 +28,9 @@ public final class AutocommitConnection {
    * also closes the physical connection, so that the pool replaces it.
    *
    * @param operation names the operation in error messages, such as "Rotating the epoch"
-   * @throws FenceException DUR101 if the isolation level is not READ COMMITTED or a driver option
-   *     is unsupported; DUR103 if the connection fails or the server is too old
+   * @throws FenceException {@code TRANSACTION_REQUIRED} if the isolation level is not READ
+   *     COMMITTED or a driver option is unsupported; {@code STORE_UNAVAILABLE} if the connection
+   *     fails or the server is too old
    * @throws org.jooq.exception.DataAccessException for any other database error
    */
   public static <T> T with(DataSource source, String operation, SqlFunction<T> action) {

@@ -16,7 +16,7 @@ import org.postgresql.core.TransactionState;
 
 /**
  * The {@code tx} of one call of a callback. A statement through it runs in the callback's
- * transaction or throws DUR101 (protocol section 6).
+ * transaction or throws {@code TRANSACTION_REQUIRED} (protocol section 6).
  *
  * <p>The application's own configuration does not ensure that. It may look up a connection for each
  * statement, and it stays usable after the commit. Other threads are refused, because their

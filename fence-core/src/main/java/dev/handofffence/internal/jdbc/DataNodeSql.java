@@ -53,7 +53,7 @@ public final class DataNodeSql {
     }
   }
 
-  /** Throws DUR430 if a statement failed because it ran on a data node. */
+  /** Throws {@code CITUS_DATA_NODE} if a statement failed because it ran on a data node. */
   public static void throwIfExplains(Connection connection, SQLException failure) {
     if (explains(connection, failure)) {
       throw new FenceException(Problem.CITUS_DATA_NODE, null, failure);

@@ -23,7 +23,7 @@ public record Addressee(
   /**
    * Finds, locks and reads the job. The transaction must meet the conditions of {@link Jobs}.
    *
-   * @throws FenceException DUR132 if several jobs have the reference
+   * @throws FenceException {@code SEVERAL_JOBS_MATCH} if several jobs have the reference
    */
   public Optional<Job> lock(Connection transaction) throws SQLException {
     List<UUID> ids = MatchSql.find(transaction, scopeKey, contract, providerKey, reference);

@@ -39,7 +39,10 @@ final class TimedDecoder {
     this.timeout = timeout;
   }
 
-  /** Like {@link WorkReader#payload}, but a timeout or an {@link Error} also causes DUR109. */
+  /**
+   * Like {@link WorkReader#payload}, but a timeout or an {@link Error} also causes {@code
+   * CONTRACT_UNAVAILABLE}.
+   */
   <P> P decode(WorkContract<P, ?> contract, String version, String format, byte[] payload) {
     Call call = new Call(contract.name() + "/" + version, ByteBuffer.wrap(payload));
     stuck.values().removeIf(thread -> !thread.isAlive());

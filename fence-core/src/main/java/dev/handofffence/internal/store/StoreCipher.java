@@ -121,7 +121,10 @@ public final class StoreCipher {
     }
   }
 
-  /** Returns the stored form of a value. Throws DUR435 or DUR436 if it cannot be encrypted. */
+  /**
+   * Returns the stored form of a value. Throws {@code ENCRYPTION_KEY_MISSING} or {@code
+   * ENCRYPTION_MISMATCH} if it cannot be encrypted.
+   */
   public byte[] seal(Place place, byte[] value) {
     requireKeys();
     return isOn() ? encrypt(place, EMPTY, value) : Envelope.escape(value);
@@ -154,8 +157,8 @@ public final class StoreCipher {
   /**
    * Returns the value of a stored form.
    *
-   * @throws FenceException DUR435 if it cannot be decrypted at this place, or is plaintext in a
-   *     fully encrypted store
+   * @throws FenceException {@code ENCRYPTION_KEY_MISSING} if it cannot be decrypted at this place,
+   *     or is plaintext in a fully encrypted store
    */
   public byte[] open(Place place, byte[] stored) {
     if (refusesPlaintext && !Envelope.isEncrypted(stored)) {

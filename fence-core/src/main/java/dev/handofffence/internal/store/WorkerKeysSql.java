@@ -44,7 +44,10 @@ public final class WorkerKeysSql {
                         Set.of(row.get(LIVE_WORKER.DECRYPTION_KEY_IDS)))));
   }
 
-  /** Throws DUR436 unless each of the workers can read what is written with the keys. */
+  /**
+   * Throws {@code ENCRYPTION_MISMATCH} unless each of the workers can read what is written with the
+   * keys.
+   */
   public static void requireReadable(KeyIds keys, Stream<Worker> workers) {
     String names = names(workers.filter(worker -> !worker.keys.canRead(keys)));
     if (!names.isEmpty()) {

@@ -29,9 +29,14 @@ import org.jooq.Table;
  * @param store the row of {@code durable.store}, if it is readable
  * @param problem why the schema is unusable; empty if it is usable
  * @param details the objects that are missing or were altered
+ * @param isRowMissing whether {@code durable.store} is empty, because the schema was copied without
+ *     its rows. That needs a different repair than an altered schema
  */
 record SchemaInspection(
-    Optional<StoreRecord> store, Optional<Problem> problem, List<String> details) {
+    Optional<StoreRecord> store,
+    Optional<Problem> problem,
+    List<String> details,
+    boolean isRowMissing) {
 
   /**
    * The tables and views that only the schema's own functions and views refer to. No Java code
@@ -68,7 +73,8 @@ record SchemaInspection(
     }
     StoreRecord store = StoreSql.store(RoundTrip.query(connection, StoreSql.READ));
     if (store == null) {
-      return unreadable(Problem.SCHEMA_INCONSISTENT, List.of(ROW_MISSING));
+      return new SchemaInspection(
+          Optional.empty(), Optional.of(Problem.SCHEMA_INCONSISTENT), List.of(ROW_MISSING), true);
     }
     boolean isNewer = store.getSchemaVersion() > StoreCheck.SCHEMA_VERSION;
     tables()
@@ -87,12 +93,12 @@ record SchemaInspection(
     if (problem.isEmpty() && !details.isEmpty()) {
       problem = Optional.of(Problem.SCHEMA_INCONSISTENT);
     }
-    return new SchemaInspection(Optional.of(store), problem, details);
+    return new SchemaInspection(Optional.of(store), problem, details, false);
   }
 
   /** Returns the store row, or throws if the schema is missing, incompatible or altered. */
   StoreRecord requireUsable() {
-    if (details.contains(ROW_MISSING)) {
+    if (isRowMissing) {
       throw StoreCheck.missingRow();
     } else if (problem.isPresent()) {
       throw new FenceException(
@@ -102,7 +108,7 @@ record SchemaInspection(
   }
 
   List<Diagnosis> diagnoses() {
-    if (details.contains(ROW_MISSING)) {
+    if (isRowMissing) {
       return List.of(
           new Views.Diagnosis(Problem.SCHEMA_INCONSISTENT.message(), StoreCheck.MISSING_ROW_FIX),
           new Views.Diagnosis(ROW_MISSING, StoreCheck.MISSING_ROW_FIX));
@@ -117,7 +123,7 @@ record SchemaInspection(
   }
 
   private static SchemaInspection unreadable(Problem problem, List<String> details) {
-    return new SchemaInspection(Optional.empty(), Optional.of(problem), details);
+    return new SchemaInspection(Optional.empty(), Optional.of(problem), details, false);
   }
 
   private static Stream<String> missing(Set<String> columns, Table<?> table) {

@@ -61,7 +61,8 @@ public final class DescriptionSql {
     Map<UUID, String> descriptions = new HashMap<>();
     List<WorkView> described = jobs.stream().filter(DescriptionSql::mayHaveDescription).toList();
     // Each job may be in another scope.
-    for (List<WorkView> batch : OperatorContext.batches(described, OperatorContext.SCOPES_PER_QUERY)) {
+    for (List<WorkView> batch :
+        OperatorContext.batches(described, OperatorContext.SCOPES_PER_QUERY)) {
       List<Long> scopes = batch.stream().map(job -> ScopeKey.of(job.scope())).distinct().toList();
       for (Row row : context.queryScopes(scopes, DESCRIPTIONS, LISTED.bind(new Binds(), batch))) {
         WorkView job = batch.get(LISTED.indexOf(row));
