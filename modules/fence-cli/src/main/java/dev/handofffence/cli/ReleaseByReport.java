@@ -7,6 +7,7 @@ import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.RecoveryTask;
 import dev.handofffence.operator.SettlementResult;
+import dev.handofffence.operator.WorkOperator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
@@ -46,9 +47,11 @@ record ReleaseByReport(
         json.with("released", 0);
         return ExitCode.USAGE;
       }
-      boolean hasRefusedJobs = print(command.operator().settlements().release(report, audit));
+      Set<Problem> refusals = print(command.operator().settlements().release(report, audit));
+      boolean hasContradictedJobs = report.contradicted().stream().anyMatch(this::hasOpenConflict);
       printWhatRemains();
-      return hasRefusedJobs || !report.duplicates().isEmpty() || !report.contradicted().isEmpty()
+      printDecisions(refusals, hasContradictedJobs);
+      return !refusals.isEmpty() || !report.duplicates().isEmpty() || hasContradictedJobs
           ? ExitCode.PROBLEMS_FOUND
           : ExitCode.OK;
     } catch (FenceException e) {
@@ -75,15 +78,15 @@ record ReleaseByReport(
     command
         .err()
         .println(
-            "Warning: A payment that the report lacks happens twice. Check that it has every account, and that it ends after the former server stopped.");
+            "Warning: A payment that the report lacks happens twice. Check that it has every account, and that it ends after the provider has confirmed that nothing is queued.");
     return confirmation.confirm(command, Confirmation.question(preview));
   }
 
   /**
-   * Reports the numbers of released and refused jobs, and returns whether a refused job needs an
+   * Reports the numbers of released and refused jobs, and returns the refusals that need an
    * operator.
    */
-  private boolean print(CommandResult result) {
+  private Set<Problem> print(CommandResult result) {
     Map<Problem, Long> refused = new EnumMap<>(Problem.class);
     refused.putAll(result.refused());
     refused.keySet().removeAll(NEED_NO_RELEASE);
@@ -92,22 +95,55 @@ record ReleaseByReport(
       command.out().printf(Locale.ROOT, "%,d released%n", result.changed());
       Output.printRefusals(command.out(), refused);
     }
-    return !refused.isEmpty();
+    return refused.keySet();
+  }
+
+  /** A report keeps listing a job as contradicted after an operator has resolved it. */
+  private boolean hasOpenConflict(SettlementResult.Job job) {
+    WorkOperator operator = command.operator();
+    return operator.find(job.workId()).stream()
+        .anyMatch(each -> !operator.conflicts(each).isEmpty());
+  }
+
+  /** Says what to do about the jobs that no repetition of this command will change. */
+  private void printDecisions(Set<Problem> refusals, boolean hasContradictedJobs) {
+    if (refusals.contains(Problem.EVIDENCE_REQUIRED)) {
+      command
+          .err()
+          .println(
+              "Next: A job that was refused with DUR117 needs your decision. Find it with fence work list --effect unknown, ask the provider, and run fence work resolve.");
+    }
+    if (hasContradictedJobs || refusals.contains(Problem.EFFECT_CONFIRMED)) {
+      command
+          .err()
+          .println(
+              "Next: Repeating this command does not decide a contradicted job. Find it with fence conflicts list."
+                  + " If it was paid, for example through the former server, run fence work resolve ID --applied --reference REFERENCE --reason \"...\".");
+    }
   }
 
   private void printWhatRemains() {
     List<RecoveryTask> tasks = command.operator().failovers().remainingTasks();
     json.with("remaining", Output.tasks(tasks));
     Output.printTasks(command.err(), tasks);
-    for (FailoverView failover : command.operator().failovers().list()) {
-      if (FailoverCommands.suspendsNewJobs(failover)) {
-        command
-            .err()
-            .println(
-                "New manual jobs keep waiting until you run fence failover acknowledge "
-                    + failover.id()
-                    + ".");
-      }
+    List<FailoverView> open =
+        command.operator().failovers().list().stream()
+            .filter(FailoverCommands::suspendsNewJobs)
+            .toList();
+    if (!open.isEmpty()) {
+      // A job that became due after the detection has no loss, so a listed decline does not end it.
+      command
+          .err()
+          .println(
+              "If the former server sent a job after the failover and the provider declined it, cancel that job before you resume, or it is sent again.");
+    }
+    for (FailoverView failover : open) {
+      command
+          .err()
+          .println(
+              "New manual jobs keep waiting until you run fence failover acknowledge "
+                  + failover.id()
+                  + ".");
     }
   }
 }

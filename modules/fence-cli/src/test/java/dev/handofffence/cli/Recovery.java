@@ -55,6 +55,9 @@ final class Recovery {
   /** The codes with which reports were refused. */
   final List<String> refusals = new ArrayList<>();
 
+  /** What {@code fence failover acknowledge} has printed. */
+  String lastOutput = "";
+
   private final Drill drill;
   private final Path file;
   private final List<String> refusedRetries = new ArrayList<>();
@@ -65,6 +68,7 @@ final class Recovery {
   private Instant reportFrom = Instant.MAX;
   private Runnable release = () -> {};
   private String settlementCommand = "";
+  private boolean hasLeftDecisions;
 
   Recovery(Drill drill, Path directory) {
     this.drill = drill;
@@ -81,11 +85,12 @@ final class Recovery {
             .at("Repeat the enqueues", enqueues)
             .at("Repeat the cancellations", () -> commands.forEach(this::repeat))
             .at("restart the workers", this::restartWorkers)
-            .at("nothing is queued", drill.bank::executeQueuedRequests)
+            .at("nothing is queued", this::waitForTheProvider)
             .adapt("failover list", this::findStartOfReport)
             .adapt("settlement apply", this::applyUntilAccepted)
             .adapt("failover release", this::releaseWithoutARecord)
             .at("Wait until the backlog", drill::awaitIdle)
+            .at("Resolve the jobs", this::resolveWhatWasLeft)
             .at(
                 "Repeat the refused retries",
                 () -> List.copyOf(refusedRetries).forEach(this::repeat))
@@ -100,10 +105,14 @@ final class Recovery {
     }
   }
 
-  /** Also gives the new worker the time to review the jobs, as a person's pace would. */
   private void restartWorkers() {
     drill.stopShop();
     drill.startShop();
+  }
+
+  /** Also gives the worker the time to review the jobs, as a person's pace would. */
+  private void waitForTheProvider() {
+    drill.bank.executeQueuedRequests();
     Drill.await()
         .until(
             () ->
@@ -145,6 +154,8 @@ final class Recovery {
   private boolean isAccepted(Report report) {
     JsonNode result = apply(report);
     if (!result.has("code")) {
+      hasLeftDecisions =
+          result.required("remaining").findValuesAsText("kind").contains("DECISIONS");
       release = () -> assertThat(apply(report).has("code")).isFalse();
       return true;
     }
@@ -206,24 +217,33 @@ final class Recovery {
   }
 
   private void acknowledge(String command) {
-    String output = "";
     for (JsonNode failover : unacknowledged(drill.query("failover list"))) {
-      output = drill.fence(command + " " + failover.required("id").asInt()).err();
+      lastOutput = drill.fence(command + " " + failover.required("id").asInt()).err();
     }
-    if (output.contains("after that time")) {
+    if (lastOutput.contains("after that time")) {
       drill.pass(Duration.ofHours(1));
     }
-    assertThat(output).contains("Repeat the releases");
+    assertThat(lastOutput).contains("Repeat the releases");
     release.run();
     drill.awaitIdle();
-    if (output.contains("fence work list --needs-attention")) {
-      drill.query("work list --needs-attention").forEach(job -> resolve(orderOf(job)));
-      drill.awaitIdle();
+    if (lastOutput.contains("each need a decision")) {
+      resolveWhatNeedsAttention();
     }
     for (var step : toFinish.entrySet()) {
-      assertThat(output).contains(step.getKey());
+      assertThat(lastOutput).contains(step.getKey());
       step.getValue().run();
     }
+  }
+
+  private void resolveWhatWasLeft() {
+    if (hasLeftDecisions) {
+      resolveWhatNeedsAttention();
+    }
+  }
+
+  private void resolveWhatNeedsAttention() {
+    drill.query("work list --needs-attention").forEach(job -> resolve(orderOf(job)));
+    drill.awaitIdle();
   }
 
   /** Asks the bank about one order. */

@@ -19,7 +19,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
@@ -143,6 +145,73 @@ class RecoveryHistoriesDrillTest {
           recovery.applyCompleteRecord();
         });
     recover(FAILOVER, "DUR146");
+  }
+
+  @Test
+  void pendingPayoutsThatAWebhookDeclinesLater_needANewerRecord() throws IOException {
+    pay(orders(PAYOUT, "earlier", 1));
+    List<Order> bounced = orders(PAYOUT, "bounced", 1);
+    drill.bank.handle(bounced, Handling.ACCEPT);
+    drill.shop().place(bounced, HOUR);
+    loseAnHour(FAILOVER);
+    drill.bank.handle(bounced, Handling.PAY);
+
+    recovery.toFinish.put(
+        "Pending jobs",
+        () -> {
+          drill.pass(Duration.ofDays(2));
+          drill
+              .bank
+              .change(each -> each.status() == Status.PENDING, Status.REJECTED)
+              .forEach(each -> drill.shop().receiveWebhook(each, Outcome.rejected("bounced")));
+          if (recovery.lastOutput.contains("even if webhooks report")) {
+            recovery.applyCompleteRecord();
+          }
+        });
+    recover(FAILOVER);
+  }
+
+  @Test
+  void ordersThatTheFormerServerTakesUntilItIsStopped_areRepeated() throws IOException {
+    pay(orders(PAYOUT, "earlier", 1));
+    List<Order> canceled = orders(PAYOUT, "canceled", 1);
+    drill.shop().place(canceled, Drill.WEEK);
+    loseAnHour(FAILOVER);
+    drill.original.start();
+
+    List<Order> loggedOrders = new ArrayList<>();
+    List<String> loggedCommands = new ArrayList<>();
+    Shop forgottenHost = drill.startHostOnOriginal();
+    try {
+      Consumer<String> takeOrders =
+          name -> {
+            List<Order> orders = orders(PAYOUT, name, 1);
+            forgottenHost.place(orders, Drill.WEEK);
+            drill.owedNextWeek.addAll(orders);
+            loggedOrders.addAll(orders);
+          };
+      takeOrders.accept("first");
+      recovery.onThePage.put(
+          "Stop the former server",
+          () -> {
+            takeOrders.accept("last");
+            canceled.forEach(forgottenHost::cancel);
+            canceled.forEach(order -> loggedCommands.add(command("cancel", order)));
+            forgottenHost.close();
+            drill.original.stop();
+          });
+      List<Order> lostOrders = new ArrayList<>();
+      recovery.onThePage.put(
+          "take that from your logs",
+          () -> {
+            lostOrders.addAll(loggedOrders);
+            recovery.commands.addAll(loggedCommands);
+          });
+      recovery.enqueues = () -> drill.shop().place(lostOrders, Drill.WEEK);
+      recover(FAILOVER);
+    } finally {
+      forgottenHost.close();
+    }
   }
 
   @Test

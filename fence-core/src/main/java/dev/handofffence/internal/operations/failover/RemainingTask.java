@@ -27,21 +27,33 @@ record RemainingTask(Kind kind, Optional<String> contract, long count) implement
   }
 
   private String remedy() {
+    String selection = contract.map(" --contract "::concat).orElse("");
     return switch (kind) {
       case UNRELEASED_JOBS ->
-          "Apply the provider's record with fence settlement apply --release. The same file also releases jobs that were enqueued later.";
+          "Apply the provider's record with fence settlement apply --release. The same file also releases jobs that were enqueued later."
+              + " If the provider keeps no record, run fence failover release"
+              + selection
+              + " --no-record.";
       case FINISHED_JOBS ->
-          "A lost retry may have paid them. Apply the provider's record with --release, or resolve those that fence work list --effect unknown shows.";
+          "A lost retry may have paid them. Apply the provider's record with --release. If it keeps none, resolve those that fence work list"
+              + selection
+              + " --effect unknown shows.";
       case PAUSES ->
-          "They also stop lookups. Once the records are applied, end those of the recovery with fence flow resume.";
+          "They also stop lookups. Once the records are applied, end those of the recovery with fence flow resume."
+              + " If another one holds jobs whose callbacks may enqueue lost jobs, acknowledge the failover only after it has ended.";
       case BACKLOG ->
-          "Before you acknowledge the failover, wait for all but the new ones, because their callbacks may enqueue lost jobs.";
+          "Before you acknowledge the failover, wait for those that are neither new nor paused, because their callbacks may enqueue lost jobs.";
       case CALLBACKS ->
           "Before you acknowledge the failover, wait for all but the new ones, because they may enqueue lost jobs.";
       case DECISIONS ->
-          "Run fence work list --needs-attention, and resolve each with the provider's answer. Before you retry an unpaid one, ask whether it is still owed.";
+          "Run fence work list --needs-attention"
+              + selection
+              + ", and resolve each with the provider's present answer. Before you retry an unpaid one, ask whether it is still owed.";
       case PENDING_JOBS ->
-          "Unless webhooks report their outcomes, apply a newer record with --release when they have settled.";
+          "When they have settled, apply a newer record with --release, even if webhooks report their outcomes."
+              + " Then run fence work list --needs-attention"
+              + selection
+              + ".";
       case CONFLICTS ->
           "Review them with fence conflicts list. A failed job that a lost retry has paid needs no refund.";
     };
