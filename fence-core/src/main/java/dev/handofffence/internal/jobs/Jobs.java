@@ -26,8 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads jobs and writes their changes. Every change to a job goes through this class, except for
- * its enqueueing, claims and the fast path for successes.
+ * Reads jobs, and writes the changes that the package {@code lifecycle} decides. Other classes have
+ * statements of their own, for example to enqueue or claim a job, to renew a lease, to record a
+ * plain success and to schedule a lookup.
  *
  * <p>There are two ways to change a job safely. One is to {@link #lock} it, {@link #read} it and
  * {@link #write} it in one transaction. The other is to read it without a lock and then call {@link
