@@ -35,8 +35,8 @@ $$;
 -- because removing a node removes its copies of reference tables. Dropping a table needs no detection: it waits for the
 -- callbacks that use the table.
 --
--- The statement that fires this trigger may disable sequential scans, whose estimated cost would then cause JIT
--- compilation.
+-- The statement that fires this trigger may have disabled sequential scans. The function enables them again, because
+-- the high estimated cost of a disabled scan would cause JIT compilation.
 CREATE FUNCTION durable.citus_record_placements() RETURNS trigger
     LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp

@@ -1,5 +1,6 @@
--- A Flyway callback, not a migration. A Citus data node has a copy of durable.citus_anchor but no history table, so
--- Flyway advises a baseline before the first migration can make this check.
+-- A Flyway callback, not a migration. The first migration refuses to run on a Citus data node, but Flyway may never get
+-- that far: a data node has a copy of durable.citus_anchor and no history table, so Flyway advises a baseline. This
+-- callback repeats the check for a user who follows that advice.
 DO
 $$
     BEGIN

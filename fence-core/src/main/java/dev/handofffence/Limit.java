@@ -19,8 +19,8 @@ public sealed interface Limit permits DefaultLimit {
   }
 
   /**
-   * Limits the number of leased jobs. If a worker crashes, its jobs count toward the limit until
-   * they are recovered.
+   * Limits the number of jobs that are leased or are being looked up by a reconciler. If a worker
+   * crashes, its jobs count toward the limit until they are recovered.
    *
    * @param maxJobs 1 to 100,000
    * @return the limit
@@ -55,7 +55,7 @@ public sealed interface Limit permits DefaultLimit {
   @CheckReturnValue
   Limit andRate(int maxAttempts, Duration period);
 
-  /** {@return the maximum number of leased jobs, or 0 if it is unlimited} */
+  /** {@return the {@linkplain #concurrency concurrency limit}, or 0 if there is none} */
   int maxConcurrency();
 
   /** {@return the maximum number of attempts per period, or 0 if it is unlimited} */
