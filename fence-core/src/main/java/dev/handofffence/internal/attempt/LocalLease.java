@@ -9,7 +9,10 @@ import java.time.Duration;
  */
 final class LocalLease {
 
-  /** A lease is renewed when less than this fraction of its duration remains. */
+  /**
+   * A lease is renewed when less than this fraction of its duration remains. It must be below two
+   * thirds, because the database does not extend a lease that has more time left than that.
+   */
   private static final double RENEWAL_THRESHOLD = 0.6;
 
   /** The minimum delay between renewals, as a fraction of the lease duration. */

@@ -74,8 +74,9 @@ final class RouteSql {
                 .from(ROUTE)
                 .where(ROUTE.SCOPE_KEY.eq(SCOPE_KEY.field()))
                 .and(ROUTE.CONTRACT_NAME.eq(CONTRACT.field())));
-    // The column changed_at records only changes of the destination or the safety, not of the
-    // window.
+    // If the destination or the safety has changed around a failover, nobody knows which values a
+    // lost claim had, and an operator must resolve its job. The column changed_at reveals such a
+    // change. A change of only the window does not update it.
     Condition hasChanged =
         ROUTE
             .DESTINATION

@@ -58,9 +58,10 @@ final class PropertyNames {
   }
 
   /**
-   * Makes one property of a field and its getter. It gets the field's name if the class ignores
-   * that name, or if Jackson would write the field anyway, because a constructor parameter may
-   * refer to it. Otherwise it gets the getter's name.
+   * Makes one property of a field and its getter, normally under the getter's name. The field's
+   * name is used instead if {@code @JsonIgnoreProperties} lists that name, so that the property
+   * stays ignored. It is also used if Jackson would write the field even without the getter,
+   * because a constructor parameter may then refer to the field by its name.
    */
   private void join(Field field, Getter getter) {
     boolean isIgnored =

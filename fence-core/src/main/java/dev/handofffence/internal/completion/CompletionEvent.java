@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param call describes the call of the callback. Its attempt number counts the event's claims.
  * @param revision the revision at which the job finished
- * @param jobVersion a value that shows whether the job has changed since the claim; see {@link
- *     CompletionSql}
+ * @param jobVersion a value that shows whether the job has changed since the claim. It concatenates
+ *     the final state and the revision in the job's {@code work} row with the database server's
+ *     start time; see {@link CompletionSql}.
  * @param job null if the event must be deleted without a callback, because the job has finished
  *     again
  * @param batchLimit the size of the largest batch that the event may join
@@ -81,7 +82,11 @@ record CompletionEvent(
     }
   }
 
-  /** Creates the event of a job whose first claim has just succeeded, without reading the job. */
+  /**
+   * Creates the event of a job whose first claim has just succeeded, without reading the job. Such
+   * a success writes neither a final state nor a revision to the {@code work} row, so the job's
+   * version is only the server's start time.
+   */
   static CompletionEvent ofSuccess(
       AttemptOutcome outcome, ContractRow row, ClaimedEvent claimed, StoreCipher cipher) {
     ClaimedWork work = outcome.work();
@@ -121,7 +126,7 @@ record CompletionEvent(
         new EventBacklog(row.name(), row.key(), work.claim().scopeKey()),
         JobEvent.of(row.name(), work.claim().scope(), work.claim().workId(), 1, work.headers()),
         claimed.revision(),
-        claimed.serverStart(), // the whole version of a job that has succeeded at its first claim
+        claimed.serverStart(), // jobVersion
         job,
         MAX_BATCH_SIZE,
         System.nanoTime());
