@@ -72,7 +72,11 @@ final class ReviewSql {
   private static final Condition IS_SUSPENDED_OR_BLOCKED =
       JOB.STATE.eq(inline(DispatchState.suspended)).or(JOB.BLOCKED);
 
-  /** Whether reviews must wait, because the workers may be about to confirm the failover. */
+  /**
+   * Whether reviews must wait. Right after a failover, the workers check whether their latest
+   * commits have survived, and their answers may confirm that no send was lost. The column {@code
+   * review_at} holds the time until which the store waits for those answers.
+   */
   static final Field<Boolean> AWAITS_ANSWERS =
       field(isTrue(SERVER.REVIEW_AT.gt(SessionSettings.clock()))).as("awaits_answers");
 

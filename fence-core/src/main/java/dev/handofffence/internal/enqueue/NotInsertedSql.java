@@ -63,8 +63,12 @@ final class NotInsertedSql {
       column(EXISTING, WORK.FINGERPRINT).as("existing_fingerprint");
 
   /**
-   * The existing job's state, computed as in the {@code work_state} view. Using the view would read
-   * {@code work} a second time, possibly with a cached plan that scans the whole scope.
+   * The existing job's state. An unfinished job has it in its dispatch row, and a finished job in
+   * {@code final_state}, except that a success is recorded as an applied permit until the job is
+   * purged. The result is null if none of these exists.
+   *
+   * <p>The view {@code work_state} computes the same. Using the view would read {@code work} a
+   * second time, possibly with a cached plan that scans the whole scope.
    */
   static final Field<String> STATE =
       coalesce(

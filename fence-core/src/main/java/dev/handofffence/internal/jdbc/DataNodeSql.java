@@ -14,7 +14,8 @@ import org.jooq.impl.SQLDataType;
 
 /**
  * Detects a connection to a Citus data node. The store exists only on the coordinator, so on a data
- * node it seems to be missing or inaccessible, and the usual advice would be wrong.
+ * node it seems to be missing or inaccessible. Reporting a missing schema or grant would mislead
+ * the user, who needs to connect to the coordinator instead.
  */
 public final class DataNodeSql {
 

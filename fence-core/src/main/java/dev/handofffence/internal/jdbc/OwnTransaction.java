@@ -26,6 +26,8 @@ public final class OwnTransaction {
     connection.setAutoCommit(false);
     try {
       T result = statements.apply(connection);
+      // If the wait for a synchronous standby is canceled, PostgreSQL reports the commit as a
+      // success with a warning, although a failover could lose it. That warning must fail the call.
       connection.clearWarnings();
       connection.commit();
       Replication.requireConfirmed(connection.getWarnings());

@@ -1,7 +1,7 @@
 /**
  * Connection handling, the boundaries of library-managed transactions, and the classification of
- * database failures. Only this package commits or rolls back a connection. Nothing about jobs
- * belongs here.
+ * database failures. Only this package calls {@code Connection.commit()} or {@code
+ * Connection.rollback()}. Nothing about jobs belongs here.
  */
 @NullMarked
 package dev.handofffence.internal.jdbc;

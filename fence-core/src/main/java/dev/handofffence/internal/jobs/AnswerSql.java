@@ -57,8 +57,9 @@ public final class AnswerSql {
 
   /**
    * Whether the effect in the view's row may differ from what the ledger would answer now. That is
-   * so if a failover has not been recorded yet, or if the view shows "unknown" and does not mark
-   * that as current.
+   * so if a failover has not been recorded yet, or if the view shows "unknown" and {@code
+   * is_current} is false. That column is true only for a waiting job whose stored effect no
+   * failover or unmatched fact can change.
    */
   public static boolean mayBeOutdated(Row row) {
     // A job that is not ambiguous shows "unknown" while it runs. That needs no correction.

@@ -43,7 +43,12 @@ public final class CallbackSql {
         .set(WITH_CALLBACK, withCallback.toArray(String[]::new));
   }
 
-  /** Matches unless a worker has run the contract and none has declared a callback. */
+  /**
+   * Matches if the contract has a completion callback, or if that is not known yet. A contract gets
+   * its row in {@code durable.callback} when a worker first runs it, and {@code declared_at} is
+   * null there if no worker has a callback. Only such a row rules a callback out. A contract
+   * without a row matches.
+   */
   public static Condition mayHaveCallback(Field<String> contract) {
     return isNotTrue(
         condition(
