@@ -22,9 +22,10 @@ import java.util.List;
 record Retries(List<Request> attempts) {
 
   /**
-   * Whether a rejection is out of date. The bank declines payment A, an operator retries the job,
-   * and the bank answers that A is being processed again. The old rejection must not end the job
-   * with "no" while A can still be paid. A reversal is final, so nothing reopens it.
+   * Whether a rejection is out of date. Suppose that the bank declines payment A, an operator
+   * retries the job, and the bank answers that A is being processed again. The old rejection must
+   * not end the job with "no" while A can still be paid. A reversal is final, so nothing reopens
+   * it.
    */
   boolean haveReopened(Fact rejection) {
     List<Request> accepted = only(attempts, each -> each.report().is(Kind.ACCEPTED));
@@ -32,12 +33,13 @@ record Retries(List<Request> attempts) {
   }
 
   /**
-   * Whether a success has replaced a rejection. The bank declines payment A, an operator retries
-   * the job, and the bank answers that A is now paid. The two answers do not contradict each other,
-   * so the effect is yes. This applies only if an earlier attempt was answered with A. Otherwise a
-   * webhook's decline of A may have been about the very try that is now reported as paid. The
-   * success is then disputed. That is stricter than {@link #haveReopened}, because wrongly keeping
-   * an operation open is safe, whereas a wrong "yes" is not.
+   * Whether a success has replaced a rejection. Suppose that the bank declines payment A, an
+   * operator retries the job, and the bank answers that A is now paid. The two answers do not
+   * contradict each other, so the effect is yes. This applies only if an earlier attempt was
+   * answered with A. Otherwise a webhook's decline of A may have been about the very try that is
+   * now reported as paid. The success is then disputed. That is stricter than {@link
+   * #haveReopened}, because wrongly keeping an operation open is safe, whereas a wrong "yes" is
+   * not.
    *
    * <p>It stays yes if a webhook rejects A again, because that may be a copy of the first decline.
    * {@code lifecycle} raises a conflict instead, and only a reversal or an operator can take the

@@ -53,9 +53,9 @@ public record Reversal(Fact report, boolean hasSingleOrigin) {
 
   /**
    * Whether a success must be about the reversed operation. If the success has no reference, that
-   * is so when the reversal accounts for every request that can have caused it. The job's one
-   * attempt has reported just "paid", and the bank later returns payment A. That attempt must have
-   * made A, so its success is void.
+   * is so when the reversal accounts for every request that can have caused it. Suppose that the
+   * job's one attempt has reported just "paid", and the bank later returns payment A. That attempt
+   * must have made A, so its success is void.
    *
    * <p>If that request is a loss, this is a guess, because the lost attempts may have paid twice.
    * The reversal does not {@linkplain #closes close} that loss, so the effect stays unknown until a

@@ -136,9 +136,10 @@ record Duplicates(Ledger ledger) {
   // May there be one that nobody has seen?
 
   /**
-   * Whether an open attempt may have paid in addition to the job's success. An operator rules out a
-   * stalled attempt, the next one pays, and the stalled worker then reports that its call has timed
-   * out. Unless that call was safe to repeat, somebody must check for a second payment.
+   * Whether an open attempt may have paid in addition to the job's success. Suppose that an
+   * operator rules out a stalled attempt, the next one pays, and the stalled worker then reports
+   * that its call has timed out. Unless that call was safe to repeat, somebody must check for a
+   * second payment.
    */
   boolean mayHavePaidToo(Request open) {
     boolean isSafe =

@@ -53,8 +53,8 @@ public record ReportRule(
 
   /**
    * The report must cover the loss interval of every unacknowledged failover. Suppose that nobody
-   * has dealt with Monday's failover, and there is another one on Thursday. Thursday's record says
-   * nothing about the payouts that Monday's failover has lost.
+   * has dealt with Monday's failover, and there is another one on Thursday. A report for Thursday
+   * says nothing about the payouts that Monday's failover has lost.
    *
    * <p>Acknowledged failovers are not checked here, because they can be years old, and every report
    * would have to reach back that far. If a job still has an open loss from one that the report
@@ -79,8 +79,9 @@ public record ReportRule(
    * night, so it lacks the payouts that the store recorded just before the failover. It then also
    * lacks the ones that the failover has lost.
    *
-   * <p>If the daily check has already listed those payouts, they get no conflict. They still show
-   * that this file is incomplete, and that the provider has a record with them.
+   * <p>A success that an earlier settlement report has listed gets no conflict, and is not counted
+   * in {@code missingPayments}. If this report lacks it, this report is incomplete all the same, so
+   * {@code listedElsewhere} prevents the release too.
    */
   private void checkPayments() {
     if (missingPayments > 0) {
@@ -93,7 +94,7 @@ public record ReportRule(
   }
 
   /**
-   * Every operation of the report must have a job. Suppose that a bank's record has no provider
+   * Every operation of the report must have a job. Suppose that a bank's report has no provider
    * keys, so the line of a lost payout finds no job. That job would look unpaid, and be sent again.
    * The same goes for a payout that the bank has declined.
    */
@@ -105,8 +106,9 @@ public record ReportRule(
 
   /**
    * A contract whose jobs would be released must have an operation in the report. Suppose that
-   * salaries are paid once a month, so the store knows no payment in the report's period. The empty
-   * record of another account would then lack nothing, and release every salary that was lost.
+   * salaries are paid once a month, so the store knows no payment in the report's period. If the
+   * operator supplied the empty report of another account by mistake, it would lack no known
+   * payment, and would release every salary that was lost.
    */
   private void checkContracts() {
     if (!unlistedContracts.isEmpty()) {

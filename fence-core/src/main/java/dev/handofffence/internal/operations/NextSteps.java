@@ -17,6 +17,10 @@ final class NextSteps {
 
   private NextSteps() {}
 
+  /**
+   * Returns the next step, or null if there is none to suggest. An unfinished job that needs
+   * attention but no decision continues by itself, without making progress.
+   */
   static @Nullable NextStep of(WorkOperator operator, WorkView work) {
     if (work.state().isTerminal()) {
       return whenFinished(operator, work);
@@ -50,6 +54,9 @@ final class NextSteps {
     if (refusals.isEmpty()) {
       return NextStep.FIX_AND_RETRY;
     }
+    // The previewed retry does not include rejected or canceled jobs, and refuses them as
+    // NOT_REQUESTED. Canceled jobs were handled above, so here that refusal means that the provider
+    // has rejected the job.
     return refusals.contains(Problem.NOT_REQUESTED) || refusals.contains(Problem.DEADLINE_PASSED)
         ? NextStep.REPLACE
         : null;

@@ -30,7 +30,11 @@ final class CatalogSql {
           where n.nspname = 'durable'
           """);
 
-  /** Describes manual changes to row-level security and triggers. */
+  /**
+   * Describes manual changes to row-level security and triggers. Row-level security is checked only
+   * for the tables that have a scope, whose names are the labels of the enum {@code
+   * durable.scoped_table}.
+   */
   static final Statement DISABLED_PROTECTIONS =
       textQuery(
           """

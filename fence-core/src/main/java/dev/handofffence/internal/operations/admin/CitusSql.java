@@ -25,6 +25,10 @@ final class CitusSql {
 
   private CitusSql() {}
 
+  /**
+   * Throws if the server is a data node of a Citus cluster. The store exists only on the
+   * coordinator, so on a data node it would seem to be missing or inaccessible.
+   */
   static void rejectDataNode(DataSource owner) {
     if (OwnerConnection.with(owner, "Inspecting the server", DataNodeSql::isDataNode)) {
       throw new FenceException(Problem.CITUS_DATA_NODE, null);

@@ -65,8 +65,8 @@ final class EpochRotation {
   }
 
   /**
-   * Refuses a rotation while workers are connected. That suggests a mistake: the operator wants to
-   * prepare a copy for staging, but the shell still points to production.
+   * Refuses a rotation while workers are connected. That suggests a mistake. For example, the
+   * operator wants to prepare a copy for staging, but the shell still points to production.
    */
   private static void requireNoWorkers(Connection connection, Binds binds) throws SQLException {
     List<String> workers =

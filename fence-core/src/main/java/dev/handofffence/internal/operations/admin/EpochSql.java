@@ -63,7 +63,9 @@ final class EpochSql {
 
   /**
    * Records the rotation as a failover, because the database may have been restored. This also
-   * covers an earlier failover that nobody has recorded yet.
+   * covers an earlier failover that nobody has recorded yet. {@code LOST_SINCE} is null, so the SQL
+   * function determines since when claims may have been lost, from the heartbeats and claims that
+   * have survived.
    */
   private static Statement recordFailover() {
     return Statement.of(
@@ -78,7 +80,8 @@ final class EpochSql {
 
   /**
    * Updates {@code durable.store} and records the rotation in {@code durable.epoch}, in one
-   * statement.
+   * statement. It changes nothing if the expected epoch is no longer active, or if the schema is
+   * too old or too new for this release of the library.
    */
   private static Statement activate() {
     var activated =
