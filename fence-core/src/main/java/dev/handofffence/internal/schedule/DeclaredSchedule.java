@@ -37,6 +37,10 @@ public record DeclaredSchedule(Schedule schedule, NewWork template, String manif
         || (newName != null && manifestEntry.startsWith(prefix(newName)));
   }
 
+  /**
+   * Returns the name that the schedule had before any rename. A renamed schedule stays stored under
+   * that name, so that the keys of its jobs do not change.
+   */
   String originalName() {
     return schedule.formerName().orElse(schedule.name());
   }

@@ -37,8 +37,12 @@ record UndeclaredTime(Instant from, Instant until) {
             .min(Comparator.comparing(worker -> worker.get(WORKER.STARTED_AT)))
             .orElse(null);
     if (declarer == null) {
-      return NONE; // runOnce sends no heartbeats
+      // The schedule is being fired by a worker that is not in the list, as in runOnce, which sends
+      // no heartbeats. It is then unknown since when the schedule has been declared again.
+      return NONE;
     }
+    // The workers' times use the database clock, and the runs use the schedule's clock. The offset
+    // between them is zero unless the test kit has advanced the time.
     Duration offset = schedule.clockOffset();
     Instant declaredAt = declarer.get(WORKER.STARTED_AT);
     List<String> contracts = List.of(declarer.get(WORKER.CONTRACTS));

@@ -145,6 +145,10 @@ final class JooqExecution implements ExecuteListener {
     useOwnStatement(context);
   }
 
+  /**
+   * Makes jOOQ execute the statement that {@link RoundTrip} has prepared, even if one of the
+   * application's listeners has replaced the statement or its SQL.
+   */
   private void useOwnStatement(ExecuteContext context) {
     context.sql(sql);
     context.statement(statement);

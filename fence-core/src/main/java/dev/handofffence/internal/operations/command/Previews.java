@@ -25,7 +25,13 @@ import java.util.UUID;
 public final class Previews {
 
   private final List<WorkRevision> jobs = new ArrayList<>();
+
+  /**
+   * The number of jobs per label. A label is the name under which the preview groups a job: its
+   * contract, usually followed by its status and code.
+   */
   private final Map<String, Long> counts = new HashMap<>();
+
   private final Map<Consequence, Long> consequences = new EnumMap<>(Consequence.class);
   private final List<UUID> providerKeys = new ArrayList<>();
 

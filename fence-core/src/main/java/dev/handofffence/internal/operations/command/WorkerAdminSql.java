@@ -59,7 +59,11 @@ final class WorkerAdminSql {
   static final Field<Long> LOCK_KEY = named("lock_key", SQLDataType.BIGINT);
   static final Field<Integer> PID = named("pid", SQLDataType.INTEGER);
 
-  /** The shared advisory locks in this database. Every role may read them. */
+  /**
+   * The shared advisory locks in this database. A worker's sessions are recognized by such a lock,
+   * whose key is derived from the worker's ID. Every role may read {@code pg_locks}, which splits a
+   * key into two 32-bit columns.
+   */
   private static final Table<?> LOCKS =
       table(
           """

@@ -88,7 +88,12 @@ public final class FailoverSql {
                   .set(ConfirmNoDataLoss.JUSTIFICATION, CommandSql.REASON)
                   .build()));
 
-  /** A query for {@link JobPages} that selects the unfinished jobs that may have a loss. */
+  /**
+   * A query for {@link JobPages} that selects the unfinished jobs that may have a loss. Recording a
+   * failover changes no job, so a job's stored effect becomes unknown only when the job is
+   * reviewed. The query therefore also selects the jobs that have not been reviewed for the latest
+   * failover.
+   */
   static final Statement UNFINISHED_AND_AMBIGUOUS =
       jobPage(
           DISPATCH,

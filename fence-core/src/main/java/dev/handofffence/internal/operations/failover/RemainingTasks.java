@@ -67,7 +67,11 @@ final class RemainingTasks {
     pending.forEach((contract, count) -> add(Kind.PENDING_JOBS, contract, count));
   }
 
-  /** Only a preview of the release can tell which of the suspended jobs it applies to. */
+  /**
+   * Splits a contract's jobs that need a decision into two tasks: those to which a release applies,
+   * and those that an operator must decide one by one. Their status does not tell them apart, so
+   * this makes a dry run of the release.
+   */
   private void addSuspendedJobs(String contract, long count) {
     WorkFilter jobs = WorkFilter.all().contract(contract);
     long unreleased =

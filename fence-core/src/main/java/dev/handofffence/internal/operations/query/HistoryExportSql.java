@@ -95,7 +95,8 @@ final class HistoryExportSql {
   /**
    * Converts a row. Returns empty for a row that supplies only the cursor.
    *
-   * @param scope null for the {@link #STORE_EVENTS}, which belong to no scope
+   * @param scope null for an entry that belongs to no scope, such as one of the {@link
+   *     #STORE_EVENTS}
    */
   static Optional<AuditEntry> entry(Row row, @Nullable String scope) {
     if (row.get(EVENT) == null) {

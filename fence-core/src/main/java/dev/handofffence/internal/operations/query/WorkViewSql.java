@@ -64,8 +64,9 @@ public final class WorkViewSql {
       SessionSettings.function("statement_timestamp", SQLDataType.INSTANT);
 
   /**
-   * When the job finished or was suspended. For any other job, this is when its latest permit last
-   * changed, or the enqueue time if it has no permit.
+   * When the job finished or was suspended. A suspended job stores the time of its suspension in
+   * {@code due_at}. For any other job, this is when its latest permit last changed, or the enqueue
+   * time if it has no permit.
    */
   static final Field<Instant> CHANGED_AT =
       coalesce(
@@ -77,7 +78,8 @@ public final class WorkViewSql {
 
   /**
    * The number of the last attempt of an unfinished job. The job's own count can be lower, because
-   * an attempt that does not count is subtracted again. Null for other jobs.
+   * an attempt that does not count toward the retry policy is subtracted again. Null for a job that
+   * has never been claimed, and for a finished job, which has no lease generation.
    */
   private static final Field<Integer> LAST_ATTEMPT =
       when(WORK_STATE.LEASE_GENERATION.gt(inline(0)), fromLatestPermit(PERMIT.ATTEMPT))
@@ -209,6 +211,8 @@ public final class WorkViewSql {
    */
   static WorkView view(Row row, @Nullable Answer answer) {
     WorkState state = WorkReader.state(row.get(WORK_STATE.STATE));
+    // Two columns have a second meaning, which the view must not show. For a suspended job, due_at
+    // is the time of the suspension. A pending job has a reason too, although it is not suspended.
     boolean hasDueTime =
         state == WorkState.READY || state == WorkState.LEASED || state == WorkState.PENDING;
     return new WorkSnapshot(
@@ -284,6 +288,10 @@ public final class WorkViewSql {
             .and(WORK.WORK_ID.eq(nullif(first, WORK_STATE.WORK_ID))));
   }
 
+  /**
+   * Returns the name of a worker that may still send a request of a suspended job, or the worker's
+   * ID if its row is gone. Null if the job waits for no worker.
+   */
   private static Field<String> awaitedWorker() {
     Field<String> name =
         field(

@@ -30,7 +30,12 @@ import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Reads the inputs of a {@link ReportRule}, and then releases the jobs of the report. */
+/**
+ * Releases the jobs that a failover has suspended, and that a settlement report shows to have had
+ * no effect. A job that an incomplete report omits would be paid twice. This class therefore first
+ * collects the signs of an incomplete report, from which {@link ReportRule} decides whether to
+ * refuse the release.
+ */
 final class ReportRelease {
   private final OperatorContext context;
   private final FailoverAdmin failovers;
