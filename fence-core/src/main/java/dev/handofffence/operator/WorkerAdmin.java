@@ -40,8 +40,8 @@ public interface WorkerAdmin {
    *
    * <p>The operator's role must be a member of {@code pg_signal_backend} or of the worker's role.
    *
-   * @param workerId the ID from {@link #list}, or from {@link WorkView#awaitedWorker} for {@code
-   *     runOnce}
+   * @param workerId the ID from {@link #list}. A process that uses {@code runOnce} sends no
+   *     heartbeats and is not listed, so take its ID from {@link WorkView#awaitedWorker}
    * @param audit the reason and actor to record
    * @return the process IDs of the sessions; empty if the worker has none
    * @throws dev.handofffence.FenceException {@link Problem#INVALID_REQUEST} if the worker has

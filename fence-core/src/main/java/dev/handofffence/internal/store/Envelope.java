@@ -32,8 +32,10 @@ public record Envelope(int keyId, byte[] tag, byte[] ciphertext) {
   }
 
   /**
-   * Returns how many of the stored values are known to differ. An encrypted value can be compared
-   * only if it has a tag, and only with other encrypted values.
+   * Returns a lower bound of the number of different values, without decrypting any. Unencrypted
+   * values are compared by their bytes, and encrypted ones by their tags. An encrypted value
+   * without a tag is not counted. The two groups cannot be compared with each other and may hold
+   * the same values, so the result is the larger of their counts, not the sum.
    */
   public static long countDistinct(List<byte[]> stored) {
     long plain =

@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
  * ciphertexts depend on its encoding, which must not change.
  *
  * @param contract empty if the name is a job ID, which implies the contract
+ * @param name identifies the job or schedule. Depending on the content, it is a job key, a provider
+ *     key, a job ID or the name of a schedule.
  */
 public record Place(Content content, long scopeKey, String contract, String name) {
 

@@ -108,7 +108,12 @@ public final class StoreCipher {
     return Optional.of(keys == null ? Problem.ENCRYPTION_KEY_MISSING : Problem.ENCRYPTION_MISMATCH);
   }
 
-  /** Like {@link #problem()}, but also detects that a restore has turned encryption off. */
+  /**
+   * Like {@link #problem()}, but also detects that a restore has turned encryption off.
+   *
+   * @param digestKeyId the value of {@code store.digest_key_id} that was just read, which is empty
+   *     in an unencrypted store
+   */
   public Optional<Problem> problem(byte[] digestKeyId) {
     return isOn() && digestKeyId.length == 0 ? Optional.of(Problem.ENCRYPTION_MISMATCH) : problem();
   }
@@ -266,7 +271,12 @@ public final class StoreCipher {
     return isOn() ? keyed(digest) : digest;
   }
 
-  /** Returns whether a stored digest, keyed or not, is that of the given one. */
+  /**
+   * Returns whether {@code stored} is a stored form of the plain {@code digest}. A digest that was
+   * stored before encryption was turned on can still be plain, so both forms are accepted.
+   *
+   * @throws FenceException if {@code stored} is keyed, and this process does not have its key
+   */
   public boolean matches(byte[] stored, byte[] digest) {
     if (stored.length <= DIGEST_BYTES) {
       return MessageDigest.isEqual(stored, digest);

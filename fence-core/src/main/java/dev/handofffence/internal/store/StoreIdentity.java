@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param storeId the ID assigned by the first migration
  * @param epoch the epoch that must be active
- * @param cipher its encryption keys for this store
+ * @param cipher encrypts and decrypts this store's values with the keys of this process
  */
 public record StoreIdentity(UUID storeId, UUID epoch, StoreCipher cipher) {
 
@@ -25,8 +25,11 @@ public record StoreIdentity(UUID storeId, UUID epoch, StoreCipher cipher) {
   }
 
   /**
-   * Returns this identity with the store's active epoch. It is used to record evidence, which a
-   * process may do even if its own epoch is outdated.
+   * Returns this identity with the store's active epoch. If the epoch is rotated during an attempt,
+   * the worker may no longer write, but its report of a possible effect must not be lost. The
+   * worker checks the store against the returned identity in order to record that report.
+   *
+   * @param store the store's row, or null if it is missing
    */
   public StoreIdentity inEpochOf(@Nullable StoreRecord store) {
     return store == null ? this : new StoreIdentity(storeId, store.getActiveEpoch(), cipher);

@@ -13,8 +13,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Validates arguments of the public API. Each check returns its argument, or throws {@link
- * Problem#INVALID_REQUEST} with the parameter name, the rule and the value. Bounds are inclusive.
+ * Validates arguments of the public API. A failed check throws {@link Problem#INVALID_REQUEST} with
+ * a message that names the parameter and the rule. Most checks return their argument. Bounds are
+ * inclusive.
  */
 public final class Arguments {
 

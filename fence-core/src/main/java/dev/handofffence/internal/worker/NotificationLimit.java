@@ -4,10 +4,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Limits the rate of the notifications that wake workers for new jobs, because each one reaches
- * every listening session, and polls claim jobs in larger batches. After more than ten
- * notifications in 100 ms, the worker stops requesting notifications for 500 ms and relies on
- * polling. During that time, enqueues do not call NOTIFY for this worker. Thread-safe.
+ * Limits the rate of the notifications that wake workers for new jobs. When jobs arrive quickly,
+ * polling is cheaper: each notification reaches every listening session, and a poll claims jobs in
+ * larger batches. After more than ten notifications in 100 ms, the worker therefore stops
+ * requesting notifications for 500 ms and relies on polling. During that time, enqueues do not call
+ * NOTIFY for this worker. Thread-safe.
  */
 final class NotificationLimit {
 

@@ -4,7 +4,10 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import org.postgresql.ds.PGSimpleDataSource;
 
-/** A data source without a pool, whose failure to connect can be told from that of a statement. */
+/**
+ * A data source without a pool. It wraps a failure to connect in a {@link NotConnectedException},
+ * so that callers can distinguish it from the failure of a statement.
+ */
 final class DirectDataSource extends PGSimpleDataSource {
 
   private static final long serialVersionUID = 1L;
@@ -14,6 +17,9 @@ final class DirectDataSource extends PGSimpleDataSource {
   /**
    * Makes new sessions switch to a role. The role is requested in the connection's startup options,
    * which a pooler may refuse or drop, so the caller must verify the switch.
+   *
+   * <p>PostgreSQL 16.5 and 17.1 ignore the startup option {@code role}. The name is therefore also
+   * sent in a custom option, from which {@link #getConnection()} sets the role after connecting.
    */
   void actAs(String role) {
     // The server splits the options at whitespace, unless a backslash precedes it.
