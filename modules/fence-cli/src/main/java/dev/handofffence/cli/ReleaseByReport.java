@@ -98,7 +98,10 @@ record ReleaseByReport(
     return refused.keySet();
   }
 
-  /** A report keeps listing a job as contradicted after an operator has resolved it. */
+  /**
+   * Whether a contradicted job still needs an operator. The result of a report lists such a job
+   * even after an operator has resolved it, so this checks for an open conflict instead.
+   */
   private boolean hasOpenConflict(SettlementResult.Job job) {
     WorkOperator operator = command.operator();
     return operator.find(job.workId()).stream()
@@ -131,7 +134,9 @@ record ReleaseByReport(
             .filter(FailoverCommands::suspendsNewJobs)
             .toList();
     if (!open.isEmpty()) {
-      // A job that became due after the detection has no loss, so a listed decline does not end it.
+      // A job that became due only after the failover was detected gets no loss, so no release
+      // applies to it. Suppose that the former server sent such a job, and the report lists the
+      // provider's decline. That does not end the job, so the operator has to cancel it.
       command
           .err()
           .println(

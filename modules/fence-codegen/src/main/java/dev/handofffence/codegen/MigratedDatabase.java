@@ -50,7 +50,8 @@ import org.jspecify.annotations.Nullable;
 public final class MigratedDatabase extends PostgresDatabase {
 
   /**
-   * Early 3.19 releases cannot read foreign keys with this module's driver, and then omit tables.
+   * The oldest supported version of jOOQ's code generator. Older ones cannot read foreign keys with
+   * the version of the JDBC driver that this module uses, and then omit tables.
    */
   private static final Version MIN_JOOQ = Version.parse("3.19.19");
 
@@ -78,6 +79,8 @@ public final class MigratedDatabase extends PostgresDatabase {
       migrations.rejectUncompiled();
       String historyTable = migrations.historyTable();
       addFilter(definition -> definition.getName().equals(historyTable));
+      // The library's own build also uses this class. The module's migrations are then the
+      // library's, so the packaged copy of them must not be applied first.
       if (migrations.areTheLibrarys()) {
         return TemporaryDatabase.migratedBy(migrations::applyTo);
       }

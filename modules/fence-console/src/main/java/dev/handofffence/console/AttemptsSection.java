@@ -89,6 +89,11 @@ record AttemptsSection(WorkDetails details, List<WorkError> errors, boolean show
     };
   }
 
+  /**
+   * Renders a stored error. The text that an executor has passed to {@code WorkExit.explanation} is
+   * also stored as one, with the class {@link ExitExplanation}. Nothing was thrown in that case, so
+   * it is shown without a class name or a stack trace.
+   */
   private Html error(WorkError error) {
     boolean isExplanation = error.exceptionClass().equals(ExitExplanation.class.getName());
     Optional<Html> trace =

@@ -87,7 +87,10 @@ final class AvailableActions {
     if (refusal.isEmpty()) {
       dryRun.preview().consequences().keySet().forEach(each -> choices.put(action, each));
     } else if (action == Action.APPLIED && refusal.get() == Problem.SENDER_AWAITED) {
-      choices.put(action, Consequence.MARKED_AS_APPLIED); // only "no effect" must wait for a sender
+      // The refusal is that of the RULED_OUT dry run, which APPLIED shares. While a worker may
+      // still send the request, nobody can state that the job had no effect. A success can still be
+      // recorded.
+      choices.put(action, Consequence.MARKED_AS_APPLIED);
     } else if (!NOT_APPLICABLE.contains(refusal.get())) {
       obstacles.put(action, reason(refusal.get()));
     }

@@ -54,7 +54,11 @@ final class BulkActionPage implements Submission {
         .toList();
   }
 
-  /** Renders the form that applies an action to the selected jobs or to all matches of a filter. */
+  /**
+   * Renders the form that applies an action to the selected jobs or to all matches of a filter. The
+   * button for all matches is left out for an empty search, and for a search by key. The operator
+   * API refuses a command for a key that several jobs share, so the user must select the rows.
+   */
   Html form(WorkFilter filter) {
     List<Html> actions =
         Arrays.stream(Action.values())

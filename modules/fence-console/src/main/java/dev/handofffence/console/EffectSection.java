@@ -53,6 +53,7 @@ record EffectSection(
             .orElseGet(() -> Labels.situation(work, flowWait)),
         Labels.outcomeCode(work),
         work.lastLookup().map(EffectSection::lastLookup),
+        // For a checking job, Labels.situation() above already shows the time of the next lookup.
         work.nextLookupAt()
             .filter(time -> work.status() != DisplayStatus.CHECKING)
             .map(time -> Layout.detail("Next lookup", Labels.timestamp(time))),

@@ -56,7 +56,8 @@ final class FormTokens {
     String issued = request.parameter("issued").orElse("");
     String commandId = request.parameter("commandId").orElse("");
     String expected = sign(request.user(), subject, commandId, issued);
-    // The signature covers "issued", so that is only parsed if it is a number from this class.
+    // parseLong() cannot fail here. It runs only if the signature is valid, and the signature
+    // covers "issued", so the value is a number that fields() has written.
     return MessageDigest.isEqual(
             expected.getBytes(StandardCharsets.UTF_8),
             request.parameter("token").orElse("").getBytes(StandardCharsets.UTF_8))

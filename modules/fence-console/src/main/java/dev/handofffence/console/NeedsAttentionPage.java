@@ -82,7 +82,8 @@ final class NeedsAttentionPage {
         "The oldest job has waited over five minutes for an earlier job with its ordering key.",
         late(counts, DisplayStatus.BLOCKED));
     addWorkers();
-    // The two sections after this list finished jobs that need no attention, so they do not count.
+    // The two remaining sections show finished jobs that need no attention. They are added after
+    // this check, so that they do not suppress the message.
     if (sections.isEmpty()) {
       sections.add(Layout.messageBox("good", "Nothing is stuck."));
     }

@@ -92,8 +92,9 @@ final class ProvidersPage implements Submission {
   }
 
   /**
-   * Returns all providers, sorted by name. If a contract declares no provider, the contract's name
-   * serves as its provider name.
+   * Returns all providers, sorted by name. Each is followed by an entry for each scope that has its
+   * own limit, hold or open circuit breaker, and the stable sort keeps that order. If a contract
+   * declares no provider, the contract's name serves as its provider name.
    */
   private static List<ProviderView> providers(
       Urgency urgency, List<PauseView> pauses, List<WorkCount> counts) {

@@ -61,7 +61,12 @@ record Urgency(WorkStatistics statistics, List<ProviderView> providers) {
         && lastAttempt.plus(MAX_SILENCE).isBefore(statistics.readAt());
   }
 
-  /** Returns the jobs that wait for a retry or a lookup after a failure, largest group first. */
+  /**
+   * Returns the jobs that wait for a retry or a lookup after a failure, largest group first. Their
+   * code is that of the last unsuccessful attempt, so jobs without a code are left out. So are
+   * those with the code {@code awaiting_outcome}: the provider has accepted their request, and only
+   * its outcome is overdue, as when a webhook is late.
+   */
   List<WorkCount> recovering(String contract) {
     return statistics.unfinished().stream()
         .filter(count -> count.contract().equals(contract))

@@ -20,7 +20,10 @@ record Account(List<String> prefix) {
   /** {@code initdb} refuses a user ID without an account, as in {@code docker run --user 1001}. */
   static final String RUN_AS_LISTED_USER = "Run as a user that /etc/passwd lists, such as nobody";
 
-  /** The ways to switch users. None needs a user namespace, which most containers refuse. */
+  /**
+   * The ways to switch users. None needs a user namespace, which most containers refuse. 65534 is
+   * the conventional ID of the group of {@code nobody}.
+   */
   static final List<List<String>> SWITCHES =
       List.of(
           List.of("setpriv", "--reuid=" + NOBODY, "--regid=65534", "--clear-groups"),

@@ -12,6 +12,11 @@ import java.util.List;
  */
 record Watchdog(Process shell) {
 
+  /**
+   * Takes the directory as its first argument, and the command that stops the server as the others.
+   * It ignores the signals that may also be meant for the JVM, such as Ctrl-C. Nothing is ever
+   * written to its input, so {@code read} returns only when the JVM is gone.
+   */
   private static final String SCRIPT =
       "trap '' HUP INT TERM; directory=$1; shift; read line; \"$@\"; rm -rf \"$directory\"";
 

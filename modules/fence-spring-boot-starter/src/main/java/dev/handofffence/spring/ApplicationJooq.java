@@ -29,6 +29,7 @@ final class ApplicationJooq implements SmartInitializingSingleton {
   private static final String FIX =
       "Set fence.dsl-context to the name of the DSLContext bean that callbacks should use.";
 
+  /** Identifies a database by its name and the time at which its server started. */
   private static final String DATABASE =
       "select current_database(), extract(epoch from pg_postmaster_start_time())";
   private static final String SEARCH_PATH = "select current_schemas(false)::text";

@@ -61,6 +61,10 @@ final class ExecutorValidator {
         });
   }
 
+  /**
+   * Adds a bean and, recursively, the beans that it depends on. Those include the configuration
+   * class that declares it, because a {@code @Bean} method can use an executor from a field.
+   */
   private static void addWithDependencies(
       String name, ConfigurableListableBeanFactory beans, Set<String> used) {
     if (!used.add(name)) {
