@@ -68,6 +68,10 @@ final class FenceEndpoint {
         && count.age().compareTo(OVERDUE_AFTER) > 0;
   }
 
+  /**
+   * Whether the jobs are ready again after an unsuccessful attempt. A ready job has a code only
+   * after such an attempt.
+   */
   private static boolean isRetrying(WorkCount count) {
     return count.state() == WorkState.READY && count.code().isPresent();
   }

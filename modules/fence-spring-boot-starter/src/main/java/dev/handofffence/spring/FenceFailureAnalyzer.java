@@ -117,8 +117,10 @@ final class FenceFailureAnalyzer implements FailureAnalyzer {
       case STORE_MISMATCH ->
           "The database contains a different store. Check spring.datasource.url and fence.store-id.";
       case SCHEMA_INCONSISTENT -> {
+        // A FenceException's message ends with the problem's general advice, unless the code that
+        // threw it has given more specific advice. The message is printed as the description.
         if (!String.valueOf(failure.getMessage()).endsWith(problem.fix())) {
-          yield "Follow the advice in the description."; // it has replaced the general advice
+          yield "Follow the advice in the description.";
         }
         yield deploys
             ? problem.fix()

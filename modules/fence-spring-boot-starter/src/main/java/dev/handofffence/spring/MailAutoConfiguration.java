@@ -21,7 +21,11 @@ import org.springframework.mail.javamail.JavaMailSender;
 import org.springframework.mail.javamail.JavaMailSenderImpl;
 import org.springframework.util.ReflectionUtils;
 
-/** Provides the mail server, even without a queue, because definition beans depend on it. */
+/**
+ * Provides the {@link MailServer} bean. It does so even if {@code fence.enabled} is false, because
+ * the application's {@code WorkDefinition} beans inject it, and the context would not start without
+ * it.
+ */
 @AutoConfiguration
 @ConditionalOnClass({MailServer.class, JavaMailSenderImpl.class})
 @EnableConfigurationProperties(FenceProperties.class)

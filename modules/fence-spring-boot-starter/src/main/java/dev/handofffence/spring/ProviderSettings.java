@@ -35,7 +35,7 @@ record ProviderSettings(
 
     /**
      * Returns the limit declared in the code, with each configured value replacing the declared
-     * one.
+     * one. In a {@link Limit}, a maximum of 0 means that there is no such limit.
      */
     Limit applyTo(Limit declared) {
       Limit result =
@@ -53,8 +53,9 @@ record ProviderSettings(
   }
 
   /**
-   * Finds the named provider in the definitions' contracts, and returns the limits for the worker
-   * to merge into it.
+   * Returns the argument for {@code Worker.Builder.mergeProvider}: a provider with only a name and
+   * limits. The limits are those that the definitions' contracts declare for that provider, if any,
+   * with the configured values applied.
    */
   Provider applyTo(String name, Collection<WorkDefinition<?, ?>> definitions) {
     try {

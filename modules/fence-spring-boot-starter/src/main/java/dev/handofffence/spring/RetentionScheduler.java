@@ -60,7 +60,8 @@ final class RetentionScheduler implements SmartInitializingSingleton, Disposable
           }
         }
       } catch (OutOfMemoryError e) {
-        // Another thread has filled the heap, so that even logging or waiting fails.
+        // If another thread fills the heap, even logging or waiting can fail here. Ignore the
+        // error, because it would end this thread, and no further run would take place.
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         return;

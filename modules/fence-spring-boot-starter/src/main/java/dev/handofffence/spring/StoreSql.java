@@ -22,7 +22,8 @@ final class StoreSql {
 
   /**
    * The view {@code durable.service_role} has a column for each task, such as {@code operator}. The
-   * role that has a privilege on a column performs that task.
+   * role that has a privilege on a column performs that task. The query ignores the view's owner
+   * and {@code PUBLIC}, which is grantee 0.
    */
   private static final String ROLES =
       """

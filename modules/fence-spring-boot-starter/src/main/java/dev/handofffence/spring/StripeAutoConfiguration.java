@@ -13,7 +13,11 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.env.Environment;
 
-/** Provides the Stripe account, even without a queue, because definition beans depend on it. */
+/**
+ * Provides the {@link StripeAccount} bean if an API key is configured. It does so even if {@code
+ * fence.enabled} is false, because the application's {@code WorkDefinition} beans inject it, and
+ * the context would not start without it.
+ */
 @AutoConfiguration
 @ConditionalOnClass(StripeAccount.class)
 @EnableConfigurationProperties(FenceProperties.class)
@@ -23,7 +27,8 @@ class StripeAutoConfiguration {
   @Bean
   @ConditionalOnMissingBean
   @Nullable StripeAccount stripeAccount(FenceProperties properties, Environment environment) {
-    // Unlike binding, getProperty() fails for a placeholder that is not resolved.
+    // Ask the environment, because getProperty() fails for an unresolved placeholder.
+    // FenceProperties would hold the placeholder's text as if it were the API key.
     if (environment.getProperty("fence.stripe.api-key") == null) {
       return null;
     }

@@ -69,7 +69,9 @@ class StripeWebhookAutoConfiguration {
           webhook.receive(request.getInputStream(), request.getHeader("Stripe-Signature"));
       return respond(response.status(), response.body());
     } catch (IOException | RuntimeException e) {
-      // Anyone can send a body that breaks off, and must not be able to fill the log.
+      // An IOException means that a request to Stripe has failed, or that the body could not be
+      // read. The latter is not logged, because anyone could fill the log by sending incomplete
+      // bodies.
       if (e instanceof RuntimeException || e.getCause() instanceof StripeException) {
         LOG.error(
             "Failed to handle an event from Stripe, which will send it again", failures.redact(e));

@@ -9,7 +9,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.core.task.VirtualThreadTaskExecutor;
 
 /**
- * The {@code fence.worker.*} properties, one for each option of {@link Worker.Builder}.
+ * The {@code fence.worker.*} properties, most of which set an option of {@link Worker.Builder}.
  *
  * @param enabled Whether to run a worker in this process.
  * @param concurrency Maximum concurrent attempts. Defaults to 32.

@@ -49,6 +49,7 @@ record PaymentRequest(PaymentIntentCreateParams params) implements Request {
 
   @Override
   public boolean caused(Operation operation, UUID providerKey) {
+    // This also works for a hold, which uses the same metadata keys as a payment.
     return operation.names(Kind.PAYMENT, providerKey);
   }
 

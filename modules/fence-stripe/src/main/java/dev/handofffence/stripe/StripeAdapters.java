@@ -16,11 +16,11 @@ import org.jspecify.annotations.Nullable;
  * Creates the adapters of Stripe jobs, for one {@link StripeAccount} or for {@linkplain #perScope
  * an account per scope}. Thread-safe.
  *
- * <p>An adapter sends one request per attempt, with the provider key as its idempotency key and as
- * metadata. It runs the {@link dev.handofffence.SendCheck} before it writes the request, maps
- * Stripe's response to an exit, and includes a reconciler. The job's result and reference are the
- * ID of the PaymentIntent or refund. Create its contract with {@link StripeAccount#contract}, and
- * report Stripe's events with {@link StripeWebhook}.
+ * <p>An adapter sends one request per attempt, with the provider key as its idempotency key and,
+ * except in a cancellation, as metadata. It runs the {@link dev.handofffence.SendCheck} before it
+ * writes the request, maps Stripe's response to an exit, and includes a reconciler. The job's
+ * result and reference are the ID of the PaymentIntent or refund. Create its contract with {@link
+ * StripeAccount#contract}, and report Stripe's events with {@link StripeWebhook}.
  *
  * <p>Take every parameter from the payload, because each attempt must send the same ones.
  */

@@ -99,12 +99,15 @@ public sealed interface StripeSettlements permits DefaultStripeSettlements {
    * can be recorded as unpaid.</b> It is safe to repeat, and has no dry run. The discrepancies are
    * recorded as conflicts.
    *
-   * <p>An unfinished job is normally decided by its own lookup, so this mainly rules out the lost
-   * retries of finished jobs. Holds and cancellations are left out, because no report lists them.
+   * <p>An unfinished job is normally resolved by its reconciler. This method is mainly for finished
+   * jobs whose effect is unknown because the failover may have lost the record of a retry. If the
+   * report does not list such a job as paid, its effect becomes {@code NO}. Holds and cancellations
+   * are left out, because no report lists them.
    *
-   * <p>Every payment and refund that succeeded in the period needs a row, because only their
-   * absence shows that a file is incomplete. A debit gets its row days before it succeeds, so pass
-   * a file that begins that much earlier than {@code from}.
+   * <p>The file must have a row for every payment and refund that the store records as having
+   * succeeded in the period, because a missing row is the only sign that the file is incomplete. A
+   * debit gets its row days before it succeeds, so pass a file that begins that much earlier than
+   * {@code from}.
    *
    * @param report the CSV file, as Stripe has written it
    * @param from the start of the period, inclusive; normally the failover's {@code reportFrom}

@@ -34,6 +34,8 @@ final class FlowGauges {
   }
 
   void update(List<ProviderView> providers, List<PauseView> pauses) {
+    // A view without a scope covers all scopes of its provider. Adding the views of single scopes
+    // would count their jobs twice.
     running.set(
         providers.stream().filter(provider -> provider.target().scope().isEmpty()),
         provider -> Tags.of("provider", provider.name()),

@@ -12,8 +12,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The gauges of a process's workers. They report the worst worker, so that a healthy one hides no
- * other. A draining worker is left out of the health, unless all are draining. The caller
+ * The gauges of a process's workers. Health and utilization are those of the worst worker, so that
+ * a healthy one hides no other, and stuck attempts are added up. Draining workers are left out of
+ * the health. If all are draining, the health is 0 and the draining gauge is 1. The caller
  * synchronizes {@link #add} and {@link #close}.
  */
 final class WorkerGauges implements AutoCloseable {

@@ -29,8 +29,14 @@ final class DefaultFakeProvider<R extends @Nullable Object> implements FakeProvi
   private final Deque<Behavior> planned = new ArrayDeque<>();
   private final List<Supplier<? extends Exception>> ambiguousFailures = new ArrayList<>();
   private final List<Callable<? extends R>> declines = new ArrayList<>();
+
+  /**
+   * The decline with which the current call is answered, or null to process the call. A scenario
+   * from {@link #declineScenarios} sets it while the call's {@link Behavior#before} runs.
+   */
   private final AtomicReference<@Nullable Callable<? extends R>> currentDecline =
       new AtomicReference<>();
+
   private volatile Function<UUID, Behavior> behaviors = key -> nextBehavior();
   private Duration keyLifetime = Duration.ofHours(24);
 
@@ -82,6 +88,8 @@ final class DefaultFakeProvider<R extends @Nullable Object> implements FakeProvi
   public R callWith(UUID key, Object parameters) {
     Objects.requireNonNull(key, "key");
     Objects.requireNonNull(parameters, "parameters");
+    // If a test worker's thread makes this call, TestWorker.advance moves this provider's clock
+    // from now on.
     StoreTime.ofCurrentThread().ifPresent(time -> time.attach(this));
     Behavior behavior = behaviors.apply(key);
     try {

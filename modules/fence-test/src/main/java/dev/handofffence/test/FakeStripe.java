@@ -61,7 +61,7 @@ public sealed interface FakeStripe extends AutoCloseable permits DefaultFakeStri
   int requests();
 
   /**
-   * Gives the next new payment or refund a status.
+   * Gives a status to the next payment or refund that is created, or payment that is captured.
    *
    * @param status one of Stripe's statuses, such as {@code pending} for a refund
    */

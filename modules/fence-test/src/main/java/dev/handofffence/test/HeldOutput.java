@@ -12,8 +12,10 @@ import java.util.List;
  * prints it, unless it was discarded. The output of other threads, such as those of parallel tests,
  * is not affected.
  *
- * <p>This replaces the standard streams, because SLF4J cannot change a log level, and because the
- * pool and the application log an injected fault too.
+ * <p>The test kit uses this to hide expected output, such as the errors that are logged after an
+ * injected fault. It replaces the standard streams instead of silencing the library's loggers,
+ * because SLF4J cannot change a log level, and because the connection pool and the application log
+ * such a fault too.
  */
 final class HeldOutput implements AutoCloseable {
 

@@ -14,10 +14,11 @@ final class LocksSql {
    * exempt ones.
    *
    * <p>A plain read takes ACCESS SHARE on its table, whereas a locking read takes ROW SHARE and a
-   * write ROW EXCLUSIVE (PostgreSQL manual, "Table-Level Locks"). A stronger lock on the same table
-   * is no excuse, because it may come from a later update or from the check of a foreign key.
-   * Partitions are reported as their root, whose own lock is ignored because writes can take it
-   * too.
+   * write ROW EXCLUSIVE (PostgreSQL manual, "Table-Level Locks"). A table with ACCESS SHARE is
+   * reported even if it also has a stronger lock, because that may come from a later update or from
+   * the check of a foreign key. For a partitioned table, only the locks on its partitions count,
+   * because a write can also take ACCESS SHARE on the parent. The result has the name of the
+   * topmost parent.
    */
   static List<String> unlockedReads(DSLContext tx, Set<String> exempt) {
     return tx

@@ -40,8 +40,8 @@ final class ServerSql {
 
   /**
    * Creates a stand-in for a role or database that the application's migrations name, but that the
-   * test server lacks. {@code owner}, who runs the migrations, becomes a member of the role, so
-   * that they can switch to it and give it their tables.
+   * test server lacks. The role {@code owner}, which runs the migrations, becomes a member of a new
+   * role, so that a migration can switch to that role or make it the owner of a table.
    *
    * @param template connects as a superuser to the template of the databases to migrate
    */
@@ -92,8 +92,9 @@ final class ServerSql {
 
   /**
    * Subjects the owner of the application's tables to their policies for all roles. Policies for
-   * named roles are dropped, because that owner is a member of every {@linkplain #createStandIn
-   * stand-in}, and would be exempt wherever one of them is.
+   * named roles are dropped, because they would apply to that owner too, as a member of every
+   * {@linkplain #createStandIn stand-in}. For example, a policy that shows all rows to an
+   * administrator's role would then show them to the test.
    *
    * @param template connects as a superuser to a database that the test kit has created
    */

@@ -143,7 +143,10 @@ final class StoreTime {
         .toList();
   }
 
-  /** Deletes all jobs. */
+  /**
+   * Deletes all jobs, and also the schedules, pauses, provider states and statistics. Scopes and
+   * contracts remain.
+   */
   void clear() {
     requireNoOtherWorker();
     owner.transaction(tx -> StoreTimeSql.clear(tx.dsl()));
