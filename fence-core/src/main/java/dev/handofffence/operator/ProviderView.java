@@ -24,7 +24,7 @@ public interface ProviderView {
   /** {@return whether an operator has overridden the limit that the application declares} */
   boolean isOverridden();
 
-  /** {@return the number of leased jobs} */
+  /** {@return the number of jobs that are leased or are being looked up by a reconciler} */
   int running();
 
   /** {@return why flow control is blocking the target's jobs; empty if they can be claimed} */
