@@ -22,7 +22,7 @@ public final class HandlerManifest {
     this.leases = leases;
   }
 
-  /** Stores the handlers, unless that was done in the last minute. */
+  /** Stores the handlers, unless that was done in the last minute. Storing them once would not be enough. A worker of another release that lacks a handler can remove its entry, as when nobody has refreshed a callback's entry for seven days. */
   public void update(StoreConnection runtime) throws SQLException {
     if (nextAt - System.nanoTime() <= 0) {
       List<String> all = registered.contracts().stream().map(WorkContract::name).toList();

@@ -44,8 +44,8 @@ final class HandoffSessionSql {
 
   /**
    * A transaction-local setting that marks the progress of a call. It is empty at first, holds the
-   * epoch number once the store is verified, and holds a random value during the callback.
-   * PostgreSQL reverts settings on rollback, so the random value disappears if the callback rolls
+   * epoch number once the store is verified, and holds the handoff's random ID during the callback.
+   * PostgreSQL reverts settings on rollback, so the ID disappears if the callback rolls
    * back to one of the fence's savepoints.
    */
   static final String MARKER_SETTING = "durable.handoff";
@@ -106,15 +106,15 @@ final class HandoffSessionSql {
 
   /**
    * Returns the value of {@code durable.scopes} that makes only the claim's scope visible to
-   * row-level security. The spaces make no difference when the value is read as an array. If the
-   * callback sets the same scope itself, its value has no spaces, so the fence can tell that the
-   * setting was assigned.
+   * row-level security. The spaces make no difference when the value is read as an array.
+   *
+   * <p>Suppose that the callback sets the same scope itself, but for the whole session. That value would stay on the pooled connection, so the fence must clear it. The callback's value has no spaces, which shows the fence that the setting was assigned.
    */
   static String scopesOf(Claim claim) {
     return "{ " + claim.scopeKey() + " }";
   }
 
-  /** Returns {@link #scopesOf} as PostgreSQL and applications write it. */
+  /** Returns {@link #scopesOf} as PostgreSQL and applications write it. The check after the callback accepts this spelling too. */
   static String plainScopesOf(Claim claim) {
     return "{" + claim.scopeKey() + "}";
   }

@@ -96,7 +96,7 @@ public record ReportRule(
   /**
    * Every operation of the report must have a job. Suppose that a bank's report has no provider
    * keys, so the line of a lost payout finds no job. That job would look unpaid, and be sent again.
-   * The same goes for a payout that the bank has declined.
+   * A line of a declined payout needs its job too, or the release would repeat a request that the bank has already refused.
    */
   private void checkJobs() {
     if (operationsWithoutJob > 0) {

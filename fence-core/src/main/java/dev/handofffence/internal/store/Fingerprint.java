@@ -29,7 +29,7 @@ public final class Fingerprint {
    */
   private static final int MAX_PLAIN_SCALE = 100;
 
-  /** Like {@link BigDecimal#toString()}, a fraction of at least a millionth has no exponent. */
+  /** A fraction of at least a millionth has no exponent, even if its scale exceeds that limit. */
   private static final int MIN_PLAIN_EXPONENT = -6;
 
   private Fingerprint() {}
@@ -50,8 +50,7 @@ public final class Fingerprint {
   }
 
   /**
-   * Writes a number as {@link BigDecimal} does after {@code stripTrailingZeros()}. It works on the
-   * text, because arithmetic takes quadratic time in the number of digits.
+   * Writes a number without trailing zeros in its fraction, and without an exponent unless it is very large or small. It works on the text, because the arithmetic of {@link BigDecimal} takes quadratic time in the number of digits.
    */
   private static String normalize(MatchResult number) {
     String fraction = Objects.requireNonNullElse(number.group(3), "");
