@@ -16,8 +16,9 @@ import java.util.Optional;
 public sealed interface LookupDelay permits DeclaredLookupDelay {
 
   /**
-   * Declares a bound. If a request that a failover has lost takes longer, its effect can happen
-   * twice, because {@link Evidence#notFound} then lets the job continue.
+   * Declares a bound. After a failover that may have lost the record of a request, {@link
+   * Evidence#notFound} lets the job continue once this bound has passed. If that request takes
+   * longer to become visible, its effect can therefore happen twice.
    *
    * @param bound 100 ms to 30 days. Add the provider's longest processing time, the lag of its
    *     search and two minutes in which the kernel may still retransmit the request. Omit those two

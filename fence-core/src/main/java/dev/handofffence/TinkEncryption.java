@@ -31,7 +31,8 @@ public final class TinkEncryption {
    *
    * @param dataKeys an AEAD keyset, such as {@code AES256_GCM}. Its primary key encrypts, and each
    *     of its enabled keys decrypts
-   * @param digestKey a PRF keyset with exactly one key, such as {@code HMAC_SHA256_PRF}
+   * @param digestKey a PRF keyset with exactly one key, such as {@code HMAC_SHA256_PRF}. Duplicate
+   *     detection and provider keys depend on that key, so it must never be rotated
    * @return the keys
    * @throws FenceException {@link Problem#INVALID_REQUEST} if a keyset has the wrong type or size
    */

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 final class DefaultAuditInfo implements AuditInfo {
 
   /**
-   * The maximum length of a command ID. It leaves space for the job ID, which the library appends
-   * to the command ID before storing it.
+   * The maximum length of a command ID. The library appends a colon and a UUID, such as the job's
+   * ID, before it stores the command ID in a column that allows 200 characters.
    */
   private static final int MAX_COMMAND_ID_LENGTH = 150;
 

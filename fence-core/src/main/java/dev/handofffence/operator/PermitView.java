@@ -42,7 +42,7 @@ public interface PermitView {
   /** {@return the code with which the attempt ended; later evidence does not change it} */
   Optional<String> code();
 
-  /** {@return the provider's ID of a pending operation} */
+  /** {@return the provider's ID of the operation, if the attempt reported one} */
   Optional<String> reference();
 
   /**

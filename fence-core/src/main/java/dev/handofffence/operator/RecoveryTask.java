@@ -39,12 +39,15 @@ public interface RecoveryTask {
     /** Pauses keep attempts and lookups from running. */
     PAUSES,
     /**
-     * Jobs are due, running or being looked up. Their callbacks may enqueue jobs again that the
-     * failover has lost.
+     * Jobs are due, running or being looked up. Their completion callbacks may enqueue a job that
+     * the failover has lost, and that may already have sent. Wait for them before you acknowledge
+     * the failover, because that ends the replay period, in which new jobs count as possible
+     * repeats.
      */
     BACKLOG,
     /**
-     * Completion callbacks have not run yet, and may enqueue jobs again that the failover has lost.
+     * Completion callbacks have not run yet. As with {@link #BACKLOG}, they may enqueue a job that
+     * the failover has lost.
      */
     CALLBACKS,
     /** Suspended jobs need an operator, and a release does not apply to them. */

@@ -28,8 +28,9 @@ public interface ScheduleView {
   String timing();
 
   /**
-   * {@return the period that {@link ScheduleAdmin#runNow} would use up, such as {@code 2026-12};
-   * empty unless this is a calendar schedule, which runs once per day, week or month}
+   * {@return the current day, week or month of a calendar schedule, such as {@code 2026-12}; empty
+   * for any other schedule} A calendar schedule runs once per period, so a run that is requested
+   * with {@link ScheduleAdmin#runNow} takes the place of this period's planned run.
    */
   Optional<String> currentPeriod();
 

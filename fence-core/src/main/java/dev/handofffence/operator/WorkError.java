@@ -19,10 +19,11 @@ public interface WorkError {
   ErrorSource source();
 
   /**
-   * {@return identifies the failed call} For an attempt, this is its {@linkplain
+   * {@return the number of the failed call} For an attempt, this is its {@linkplain
    * PermitView#leaseGeneration lease generation}. Calls of a completion callback or reconciler are
-   * numbered from 1. It is 0 for the {@linkplain ErrorSource#RESULT error about a result} that a
-   * webhook or a reconciler has reported.
+   * numbered from 1. If a webhook or a reconciler has reported a result that {@linkplain
+   * ErrorSource#RESULT could not be stored as it was}, the error belongs to no attempt, and its
+   * number is 0.
    */
   int number();
 

@@ -42,8 +42,9 @@ public interface WorkerView {
   Optional<Instant> stoppedAt();
 
   /**
-   * {@return the process IDs of the database sessions that show the worker to be connected} Behind
-   * a pooler in transaction mode, there are none.
+   * {@return the process IDs of the database sessions that the worker keeps open} They are
+   * recognized by an advisory lock that the worker holds in each of them. Behind a pooler in
+   * transaction mode, it holds no such lock, and the list is empty.
    */
   List<Integer> sessions();
 

@@ -41,8 +41,9 @@ public sealed interface RetentionPolicy permits DefaultRetentionPolicy {
   }
 
   /**
-   * Gives one contract its own durations. Operator commands are kept as long as the keys of any
-   * contract.
+   * Gives one contract its own durations. The records of operator commands are not purged by
+   * contract. They are kept for the longest {@link #keys()} of this policy and those of its
+   * contracts.
    *
    * @param contract the contract name. If the store does not know it, the name may be misspelled. A
    *     purge then logs a warning, and keeps the jobs of all contracts without their own policy at

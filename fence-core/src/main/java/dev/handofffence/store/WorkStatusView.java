@@ -55,7 +55,10 @@ public final class WorkStatusView extends TableImpl<Record> {
   /** When the job was enqueued. */
   public final TableField<Record, Instant> ENQUEUED_AT = column(WORK_STATUS.ENQUEUED_AT);
 
-  /** Plain SQL, which keeps its schema even if the application renders none. */
+  /**
+   * The view's qualified name as plain SQL. With a generated table, an application that turns off
+   * jOOQ's setting {@code renderSchema} would lose the schema {@code durable} from the name.
+   */
   private final Table<Record> view;
 
   WorkStatusView(Name alias, Table<Record> view) {

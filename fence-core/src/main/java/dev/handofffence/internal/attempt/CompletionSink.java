@@ -26,10 +26,18 @@ public interface CompletionSink {
   /** Takes events that were claimed together with the outcomes of a batch. */
   default void add(List<Attempt> batch, List<ClaimedEvent> events) {}
 
-  /** Notes that an outcome has created an unclaimed event in the partition. */
+  /**
+   * Notes that an outcome has finished a job of the partition, but that its event was not claimed
+   * with it. The worker can then claim the event without waiting for its next poll, and counts the
+   * job against the {@link #room} in the meantime.
+   */
   default void expectEvent(Partition partition) {}
 
-  /** Notes that an outcome has created no event, although the partition has a callback. */
+  /**
+   * Notes that an attempt has left its job unfinished, for example to wait for a webhook, so that
+   * its callback is not due yet. The contract's other attempts may end in the same way, so {@link
+   * #room} may stop limiting its claims until one of them finishes a job.
+   */
   default void expectNoEvent(Partition partition) {}
 
   /**

@@ -18,7 +18,11 @@ final class LocalLease {
   /** The minimum delay between renewals, as a fraction of the lease duration. */
   private static final double MIN_RENEWAL_DELAY = 0.05;
 
-  /** The thread pool must start an attempt within a third of the configured lease duration. */
+  /**
+   * An attempt may wait in the thread pool's queue for a third of the lease duration. If it has
+   * still not started when its lease is due for renewal, its claim is requeued instead, so that
+   * another worker can run the job.
+   */
   private static final int START_TIMEOUT_DIVISOR = 3;
 
   /**

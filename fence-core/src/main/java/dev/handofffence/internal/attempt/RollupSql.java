@@ -59,8 +59,10 @@ final class RollupSql {
       column("work_id", SQLDataType.UUID, Count::latestWorkId);
 
   /**
-   * The columns are evaluated in order, and each age reads the clock. {@link #LAST_AGE} comes first
-   * so that it never exceeds {@link #FIRST_AGE}.
+   * Times are sent as ages, which the database subtracts from its own time, so that the worker's
+   * clock does not matter. The columns are evaluated in order, and each age reads {@link
+   * System#nanoTime} anew. {@link #LAST_AGE} comes first so that it never exceeds {@link
+   * #FIRST_AGE}, even if both describe the same attempt.
    */
   private static final ArrayTable<Count> COUNTS =
       new ArrayTable<>(

@@ -11,8 +11,10 @@ import java.util.function.ToIntFunction;
  * Limits claims while outcomes wait to be recorded, because a crash would lose them (protocol
  * section 4). Thread-safe.
  *
- * <p>Recording an outcome reads all earlier attempts of its job, so an <em>old</em> job, which has
- * many, is slow to record. Old jobs have limits of their own, so that they stop no other contract.
+ * <p>Recording an outcome can read all permits of its job, one per claim. A job is <em>old</em> if
+ * it may have been claimed {@linkplain Attempt#mayHaveLongHistory many times}, which makes it slow
+ * to record. Too many ordinary outcomes stop all of the worker's claims. Those of old jobs are
+ * counted separately, so that they stop only the claims of their own backlog or contract.
  */
 final class UnrecordedOutcomes {
 

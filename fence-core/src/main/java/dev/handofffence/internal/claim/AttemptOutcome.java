@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The outcome that a worker reports for a claim.
  *
- * @param code the code to record in the history; null for an ordinary success
+ * @param code the code to record in the history. A success has none unless something is wrong with
+ *     it, such as a missing result.
  * @param result the encoded result of a success, or null
  * @param delay how long to delay the job after a snoozed or throttled attempt. For a pending exit,
  *     how long to wait for the provider's outcome.

@@ -8,7 +8,10 @@ package dev.handofffence.internal.claim;
  */
 public record Backlog(String contract, long scopeKey) {
 
-  /** The scope key that stands for every scope. */
+  /**
+   * The scope key of a backlog that stands for a contract's jobs in every scope. Lookups use it for
+   * the limits and delays that apply to the contract as a whole.
+   */
   public static final long ALL_SCOPES = 0;
 
   public Backlog inAllScopes() {

@@ -52,8 +52,9 @@ final class CommitTrackerSql {
   static final Param<Instant> RECEIVED_UNTIL = param("received_until", SQLDataType.INSTANT);
 
   /**
-   * Whether a failover is so recent that the worker should update its counter again soon; null if
-   * no counter update was stored.
+   * Whether reviews and callbacks may still be waiting for a recent failover to be confirmed; null
+   * if no counter update was stored. Each counter update also checks whether the workers' answers
+   * confirm the failover, so the worker updates its counter more often while this is true.
    */
   static final Field<Boolean> FOLLOWS_FAILOVER =
       Routines.trackCommit(

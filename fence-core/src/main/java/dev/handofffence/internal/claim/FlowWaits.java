@@ -15,8 +15,9 @@ import java.util.concurrent.TimeUnit;
  *   <li>A <em>wait</em> says that a claim would get no jobs from some partitions, so that the
  *       worker does not keep trying.
  *   <li>A <em>restriction</em> says that a provider has a limit or has recently failed. Its jobs
- *       can be claimed, but are not prefetched (claimed before they can start), and their outcomes
- *       are recorded without delay.
+ *       can be claimed, but are not prefetched (claimed before they can start), because they would
+ *       count toward the limit while they wait. Their outcomes are recorded without delay, because
+ *       the limits and circuit breakers in the database react only to recorded outcomes.
  * </ul>
  *
  * <p>Only {@link #hasSeenProvider}, {@link #observe}, {@link #release} and the methods about
@@ -102,8 +103,9 @@ public final class FlowWaits {
   }
 
   /**
-   * Whether there was a sign of a restriction after a {@link System#nanoTime}, such as that of a
-   * claim.
+   * Whether there was a sign of a restriction after the given {@link System#nanoTime}. The worker
+   * passes the time at which a prefetched job was claimed, and requeues the job if its provider has
+   * failed or become limited since.
    */
   public boolean wasRestrictedAfter(long contractKey, long time) {
     return restrictedAt.getOrDefault(providerOf(contractKey), time) - time > 0
@@ -139,9 +141,9 @@ public final class FlowWaits {
     String provider = allotment.provider();
     boolean isNew = provider != null && providers.put(contractKey, provider) == null;
     if (allotment.isPaused() || allotment.stopsOneScope()) {
-      // Such a wait does not reveal whether the provider has limits for its other jobs. A provider
-      // that is already known keeps its status. One that is seen for the first time counts as
-      // restricted.
+      // A pause, or an open circuit or a hold in a single scope, does not reveal whether the
+      // provider has limits for its other jobs. A provider that is already known therefore keeps
+      // its status, and a new one counts as restricted as a precaution.
       if (isNew) {
         restrict(contractKey, sentAt);
       }

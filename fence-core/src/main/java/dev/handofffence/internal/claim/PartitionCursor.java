@@ -13,8 +13,9 @@ public record PartitionCursor(Partition partition, long position) {
   public static final long FIRST = Long.MIN_VALUE;
 
   /**
-   * The position after the last job. A partition with this cursor supplies no job, unless a circuit
-   * breaker chooses one of its jobs as the probe.
+   * The position after the last job. A claim gets a partition with this cursor when it is not that
+   * partition's turn, but a circuit breaker must be able to choose its probe there. The partition
+   * supplies no other job.
    */
   public static final long END = Long.MAX_VALUE;
 

@@ -30,8 +30,8 @@ public record ProviderResponse(Claim claim, Kind kind, @Nullable Duration retryA
      */
     FAILED_BEFORE_SEND,
     /**
-     * The worker could not run the job. Like {@link #NOT_SENT}, but the claim also stops counting
-     * against the provider's rate limit.
+     * The worker could not decode the payload or create the executor. Like {@link #NOT_SENT}, but
+     * the claim also stops counting against the provider's rate limit.
      */
     NOT_STARTED,
     /**

@@ -22,7 +22,11 @@ final class ProviderSql {
 
   static final Param<String[]> MANIFEST = param("manifest", SQLDataType.CLOB.array());
 
-  /** The entries of the worker's manifest whose settings the store has not adopted. */
+  /**
+   * Stores the entries of the worker's manifest, and returns those that could not be stored. For
+   * example, during a rolling deployment, a provider keeps its old limits as long as a live worker
+   * still declares them.
+   */
   static final Field<String[]> NOT_IN_EFFECT =
       Routines.declareProviders(MANIFEST).as("not_in_effect");
 

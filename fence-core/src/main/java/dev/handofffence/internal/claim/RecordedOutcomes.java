@@ -18,8 +18,9 @@ public record RecordedOutcomes(List<@Nullable NextState> states, List<ClaimedEve
    *
    * @param outcome the index of the outcome in its batch
    * @param revision the revision at which the job finished
-   * @param serverStart the start time of the server that recorded the outcome. It reveals a
-   *     failover between the outcome and its callback.
+   * @param serverStart the start time of the server that recorded the outcome. The callback's
+   *     transaction compares it with that of its own server, to notice a failover that may have
+   *     lost the outcome in the meantime.
    */
   public record ClaimedEvent(int outcome, int revision, String serverStart) {}
 }

@@ -74,9 +74,10 @@ final class RouteSql {
                 .from(ROUTE)
                 .where(ROUTE.SCOPE_KEY.eq(SCOPE_KEY.field()))
                 .and(ROUTE.CONTRACT_NAME.eq(CONTRACT.field())));
-    // If the destination or the safety has changed around a failover, nobody knows which values a
-    // lost claim had, and an operator must resolve its job. The column changed_at reveals such a
-    // change. A change of only the window does not update it.
+    // When a failover loses permits, the route stands in for their declarations. But if its
+    // destination or safety has changed around that time, nobody knows which values a lost claim
+    // had, and an operator must resolve its job. The column changed_at reveals such a change. A
+    // change of only the window does not update it.
     Condition hasChanged =
         ROUTE
             .DESTINATION

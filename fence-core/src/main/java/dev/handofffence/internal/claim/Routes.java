@@ -21,7 +21,9 @@ final class Routes {
   /**
    * What a worker declares for a contract in one scope.
    *
-   * @param destination null if it is not known; such a claim sends nothing
+   * @param destination null if it is not known. An attempt determines the destination again before
+   *     it calls the executor, and ends unless that equals the one of its claim. A claim without a
+   *     destination therefore sends nothing.
    */
   record Route(long scopeKey, WorkContract<?, ?> contract, @Nullable String destination) {
 

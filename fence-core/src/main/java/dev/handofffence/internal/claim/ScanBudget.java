@@ -10,7 +10,10 @@ import java.util.function.LongSupplier;
  */
 public final class ScanBudget {
 
-  /** How much unused budget is kept. */
+  /**
+   * How much budget can be saved up while scans are cheap or rare. Later scans use it up before
+   * they are delayed.
+   */
   private static final long MAX_CREDIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final long MAX_DELAY_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -32,7 +35,10 @@ public final class ScanBudget {
     return new ScanBudget(nanoClock, 100_000);
   }
 
-  /** For scans that find what another worker has left behind. */
+  /**
+   * Returns the smaller budget for less urgent scans, which look for overdue jobs and for
+   * completion events that are waiting for a worker.
+   */
   public static ScanBudget forRecovery(LongSupplier nanoClock) {
     return new ScanBudget(nanoClock, 40_000);
   }

@@ -12,8 +12,9 @@ import org.jooq.Field;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Counts the entries that a transaction reads from the queue's indexes. {@link ScanBudget} uses the
- * count to space out queries that have to pass many dead entries.
+ * Counts the entries that a transaction reads from the queue's indexes. While an old snapshot keeps
+ * vacuum from removing the entries of finished jobs, each poll has to read past them. {@link
+ * ScanBudget} uses the count to run such queries less often.
  */
 public final class ScanSql {
 

@@ -10,7 +10,9 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * Sorts sets and maps so that their serialized form does not depend on iteration order.
+ * Sorts sets and maps so that their serialized form does not depend on iteration order. A repeated
+ * enqueue is recognized by the fingerprint of its payload, so equal payloads must have the same
+ * JSON.
  *
  * @param json serializes an element or key deterministically
  */

@@ -9,7 +9,10 @@ import com.fasterxml.jackson.databind.introspect.DefaultAccessorNamingStrategy;
 import java.io.Serial;
 import org.jspecify.annotations.Nullable;
 
-/** Applies {@link PropertyNames} to the fields, getters and setters that Jackson 2 finds. */
+/**
+ * Makes Jackson 2 treat a field and its accessors as one property even if their names differ
+ * slightly, as with {@code cvv} and {@code getCVV()}. {@link PropertyNames} chooses the name.
+ */
 final class Jackson2Naming extends DefaultAccessorNamingStrategy.Provider {
 
   @Serial private static final long serialVersionUID = 1L;

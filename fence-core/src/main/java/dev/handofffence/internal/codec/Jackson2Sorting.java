@@ -46,7 +46,12 @@ final class Jackson2Sorting extends BeanSerializerModifier {
     return serializer instanceof MapSerializer ? sorting(type, serializer) : serializer;
   }
 
-  /** Returns a serializer that sorts a value and then writes it as the target type. */
+  /**
+   * Returns a serializer that sorts a value and then writes it as the target type.
+   *
+   * @param serializer writes the sorted value. It is null for a set, which is sorted into a list,
+   *     so that Jackson looks up the serializer for that list.
+   */
   private JsonSerializer<?> sorting(JavaType targetType, @Nullable JsonSerializer<?> serializer) {
     StdConverter<Object, Object> converter =
         new StdConverter<>() {

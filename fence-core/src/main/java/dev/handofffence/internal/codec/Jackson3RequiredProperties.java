@@ -23,8 +23,8 @@ import tools.jackson.databind.util.TokenBuffer;
  * the parameters of constructors and factory methods. This deserializer extends the check to
  * setters, fields and builders.
  *
- * <p>A nullable Kotlin property is omitted if it is null, so it is read as null if it is absent,
- * whatever its default value.
+ * <p>The codec omits a nullable Kotlin property whose value is null. If such a property is absent,
+ * it is therefore read as null, and not as its default value.
  */
 final class Jackson3RequiredProperties extends DelegatingDeserializer {
 

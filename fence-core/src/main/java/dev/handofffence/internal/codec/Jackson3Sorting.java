@@ -15,7 +15,11 @@ import tools.jackson.databind.type.CollectionType;
 import tools.jackson.databind.type.MapType;
 import tools.jackson.databind.util.StdConverter;
 
-/** Makes Jackson 3 sort sets and maps with {@link CanonicalOrder} before it writes them. */
+/**
+ * Makes Jackson 3 sort sets and maps with {@link CanonicalOrder} before it writes them. A job's
+ * fingerprint is computed from the bytes of its payload, so equal payloads must have the same bytes
+ * whatever their iteration order.
+ */
 final class Jackson3Sorting extends ValueSerializerModifier {
 
   @Serial private static final long serialVersionUID = 1L;

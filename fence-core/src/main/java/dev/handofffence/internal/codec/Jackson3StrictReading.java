@@ -32,7 +32,11 @@ final class Jackson3StrictReading extends ValueDeserializerModifier {
   /** Serializes a value in the same way as the codec. */
   private final transient Function<Object, String> json;
 
-  /** Maps each builder class to the class that it builds. */
+  /**
+   * Maps each builder class to the class that it builds. If a bean has a builder, Jackson describes
+   * only the builder to {@link #modifyDeserializer}, but the required properties are taken from the
+   * bean's own class.
+   */
   private final transient Map<Class<?>, Class<?>> builtTypes = new ConcurrentHashMap<>();
 
   Jackson3StrictReading(Function<Object, String> json) {

@@ -16,7 +16,10 @@ interface JsonCodec<T> extends PayloadCodec<T> {
 
   String FORMAT = "json";
 
-  /** The maximum nesting depth. This is Jackson 2's default; Jackson 3 defaults to 500. */
+  /**
+   * The maximum nesting depth, which is set explicitly so that both versions of Jackson accept the
+   * same payloads. This is Jackson 2's default; Jackson 3 defaults to 500.
+   */
   int MAX_DEPTH = 1000;
 
   @Override

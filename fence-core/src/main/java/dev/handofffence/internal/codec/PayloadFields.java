@@ -16,9 +16,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists the fields that hold a payload's state, including those that Jackson does not detect. A
- * transient or ignored field is left out, but Jackson may still write its value through a getter.
- * So for a class with such a field, the list also has every getter that Jackson uses. Thread-safe.
+ * Lists the members by which a payload is compared with its decoded copy, to detect data that is
+ * lost in serialization. These are the fields that hold its state, including those that Jackson
+ * does not detect. A transient or ignored field is left out, but Jackson may still write its value
+ * through a getter. So for a class with such a field, the list also has every getter that Jackson
+ * uses. Thread-safe.
  */
 final class PayloadFields {
 

@@ -59,9 +59,10 @@ final class PropertyNames {
 
   /**
    * Makes one property of a field and its getter, normally under the getter's name. The field's
-   * name is used instead if {@code @JsonIgnoreProperties} lists that name, so that the property
-   * stays ignored. It is also used if Jackson would write the field even without the getter,
-   * because a constructor parameter may then refer to the field by its name.
+   * name is used instead if {@code @JsonIgnoreProperties} lists it and the getter's name differs
+   * only in case, so that ignoring "cvv" also covers {@code getCVV()}. It is also used for a field
+   * that is public, has {@code @JsonProperty} or belongs to a Kotlin class, because a constructor
+   * parameter may then refer to the field by its name.
    */
   private void join(Field field, Getter getter) {
     boolean isIgnored =

@@ -8,8 +8,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Why the result of a successful job could not be stored as it was, and was changed or dropped
- * instead.
+ * Describes a result that the library could not store as it was reported. The effect has already
+ * happened by then, so encoding the result must not fail the job. Instead, the library stores a
+ * changed result, for example with an unpaired surrogate replaced, or drops it, for example because
+ * it is too large.
  *
  * @param code the code for the history of an attempt
  * @param reason sentences that name types and properties, but never a value. They need no

@@ -6,8 +6,11 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What can be stored of a result. A payload is refused unless it is read back unchanged. A result
- * exists only after its effect, so it is kept if it can be read back at all.
+ * What can be stored of a job's result. A payload that does not decode to its original value is
+ * refused when the job is enqueued. A result cannot be refused, because its effect has already
+ * happened. It is therefore stored even if it decodes to another value (<em>changed</em>). If it is
+ * too large, or cannot be encoded or decoded, the success is recorded without it
+ * (<em>dropped</em>).
  *
  * @param bytes null if there is no result, or it is dropped
  * @param defect why the result was changed or dropped; null if it is stored as it is

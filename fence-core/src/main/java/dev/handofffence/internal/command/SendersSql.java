@@ -52,8 +52,9 @@ public final class SendersSql {
   }
 
   /**
-   * Whether a worker's process is still connected, which its advisory lock shows. A worker behind a
-   * pooler cannot hold such a lock, so its heartbeat counts instead.
+   * Whether a worker's process is still connected. A worker holds an advisory lock on each of its
+   * permanent connections for this purpose. Behind a pooler it has no session of its own to hold
+   * the lock, so its heartbeat counts instead.
    */
   private static Condition isConnected(Field<UUID> worker) {
     Worker pooled = WORKER.as("pooled");
@@ -68,9 +69,10 @@ public final class SendersSql {
   }
 
   /**
-   * Selects the rows for {@link #sender} of the job that has the given permits and key. They cover
-   * the workers of its ambiguous attempts, and those whose heartbeat lists the job as overdue,
-   * which means that they still run it without a lease.
+   * Selects the rows for {@link #sender} of one job. They cover the workers of its ambiguous
+   * attempts, and those that report the job as <em>overdue</em>. A worker's heartbeat does that by
+   * listing the provider key of each attempt that has outlived its lease, and is still running or
+   * has an unrecorded outcome.
    */
   public static Select<?> ofJob(Condition isOwnPermit, Field<UUID> providerKey) {
     Table<?> senders =

@@ -13,7 +13,8 @@ import java.util.function.Predicate;
  * Limits a worker's claims to what its completion callbacks can keep up with (protocol section 4).
  * A job is outstanding from its claim until the first call of its callback has ended. Each contract
  * has a limit on its outstanding jobs. One scope may use 4/5 of it, so that its slow callbacks do
- * not stop the other scopes. No limit applies while callbacks are failing. Thread-safe.
+ * not stop the other scopes. While callbacks fail or hang, no limit applies, so that a broken
+ * callback does not stop the jobs themselves. Thread-safe.
  */
 final class BackPressure {
 
@@ -155,7 +156,11 @@ final class BackPressure {
     contract.expectsCallbacks = true;
   }
 
-  /** Records that an attempt has left its job unfinished. */
+  /**
+   * Records that an attempt has left its job unfinished, for example to wait for a webhook. The
+   * contract's running attempts may then need no callback either, so its limit is lifted until an
+   * attempt finishes a job. The limit stays if jobs are still waiting for their callbacks.
+   */
   synchronized void expectNoCallback(EventBacklog backlog) {
     ContractLoad contract = contract(backlog.contract());
     contract.expectsCallbacks = contract.queuedJobs > 0;
@@ -192,7 +197,12 @@ final class BackPressure {
     contract.setQueuedJobs(scope, Math.max(0, scope.queuedJobs - jobs));
   }
 
-  /** Whether the backlog's callbacks work, but are slow enough to limit claims soon. */
+  /**
+   * Whether the backlog's callbacks mostly succeed, but the jobs that wait for a callback already
+   * take more than a quarter of the contract's limit. {@link CompletionScheduler} then lets the
+   * backlog use more than its share of the callback slots, so that it can catch up before claims
+   * stop.
+   */
   public synchronized boolean isBehind(EventBacklog backlog) {
     ContractLoad contract = contract(backlog.contract());
     Load scope = contract.scopes.get(backlog);

@@ -50,9 +50,9 @@ public final class CallReporter {
   }
 
   /**
-   * Warns that the previous call for this job has neither returned nor thrown. It may have killed
-   * the process, and this call may do so again, so the warning is logged first and is never
-   * suppressed.
+   * Warns that the previous call for this job has left neither a result nor an error. That call may
+   * have killed the process, and this one may do so again. The warning is therefore logged before
+   * the application's code runs, and bypasses the limit on repeated log messages.
    */
   public void warnOfUnfinishedCall() {
     LOG.warn(

@@ -25,10 +25,13 @@ import org.jspecify.annotations.Nullable;
  * @param revision the revision at which the job finished
  * @param jobVersion a value that shows whether the job has changed since the claim. It concatenates
  *     the final state and the revision in the job's {@code work} row with the database server's
- *     start time; see {@link CompletionSql}.
+ *     start time. That time is included because, after a failover, the job can finish again with
+ *     the same revision and another result.
  * @param job null if the event must be deleted without a callback, because the job has finished
  *     again
- * @param batchLimit the size of the largest batch that the event may join
+ * @param batchLimit the size of the largest batch that the event may join. It is lowered when a
+ *     batch fails, to isolate the job that causes the failure, and is 1 for an event that has been
+ *     claimed before.
  * @param queuedAt {@link System#nanoTime()} when the event began to wait for its turn to run
  */
 record CompletionEvent(
@@ -56,8 +59,9 @@ record CompletionEvent(
   /**
    * The maximum number of events to claim from a backlog.
    *
-   * @param includesOld false to look only at the events of the last ten seconds. That is faster,
-   *     because the index still has entries for older events that were deleted.
+   * @param includesOld false to search only the events that became due in the last ten seconds. A
+   *     search from the start of the index on the due time is slower, because it must skip the
+   *     entries of deleted events that vacuum has not removed yet.
    */
   record Quota(EventBacklog backlog, int limit, boolean includesOld) {}
 

@@ -22,7 +22,12 @@ public final class HandlerManifest {
     this.leases = leases;
   }
 
-  /** Stores the handlers, unless that was done in the last minute. Storing them once would not be enough. A worker of another release that lacks a handler can remove its entry, as when nobody has refreshed a callback's entry for seven days. */
+  /**
+   * Stores the handlers, unless that was done in the last minute. Workers of different releases can
+   * run the same contract, and one that lacks a handler removes that handler's entry if it seems
+   * unused. For example, a callback counts as unused if no worker has stored it for seven days. A
+   * worker must therefore keep storing its handlers.
+   */
   public void update(StoreConnection runtime) throws SQLException {
     if (nextAt - System.nanoTime() <= 0) {
       List<String> all = registered.contracts().stream().map(WorkContract::name).toList();

@@ -52,9 +52,10 @@ public final class Manifest {
     this.leases = context.leases();
     this.recurringJobs = context.config().scheduler();
     this.handlers = handlers;
-    // A runOnce call has no heartbeat that would keep its entries in use. A call whose contract
-    // names no provider could thus remove the provider, and the limits, that another call has
-    // stored. So runOnce leaves out the entries that name no provider.
+    // The store protects an entry from being replaced only while a live worker's heartbeat lists
+    // it, and runOnce sends no heartbeat. Suppose that one runOnce call has stored a contract's
+    // provider, and another declares that contract without one. The second call would remove the
+    // provider and its limits, so runOnce leaves out the entries that name no provider.
     this.providerEntries =
         ofProviders(context.config().registrations()).stream()
             .filter(entry -> context.isBackground() || !entry.endsWith(NO_PROVIDER))
@@ -83,8 +84,9 @@ public final class Manifest {
   }
 
   /**
-   * Returns a row of {@code durable.provider}. Workers of different releases compare this text, so
-   * its format must not change.
+   * Returns a provider's settings as JSON, with the column names of {@code durable.provider} as
+   * keys. Manifest entries are compared as text, so the format must not change. Otherwise, workers
+   * of different releases would seem to disagree about the same settings.
    */
   private static String json(Provider provider) {
     return "{%s,%s,\"failure_threshold\":%s,\"cooldown\":\"%s\",\"account_per_scope\":%s}"

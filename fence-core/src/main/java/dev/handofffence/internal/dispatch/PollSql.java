@@ -83,12 +83,20 @@ final class PollSql {
   /** Seconds until the first deferred job is due, or null if there is none. */
   static final Field<Double> DEFERRED_FOR = named("deferred_for", SQLDataType.DOUBLE);
 
+  /**
+   * Whether the server is a standby. The poll must then fail, because a standby that no longer
+   * receives changes would look like an empty queue.
+   */
   static final Field<Boolean> IS_STANDBY = named("is_standby", SQLDataType.BOOLEAN);
 
   /** Returns {@link #DEFERRED_FOR}, {@link #IS_STANDBY} and {@link ScanSql#ENTRIES}. */
   static final Statement DEFERRED = deferred();
 
-  /** Begins the transaction by making the planner use indexes, regardless of table statistics. */
+  /**
+   * Begins the transaction by making the planner use indexes, regardless of table statistics. Also
+   * returns {@link ScanSql#ENTRIES}, which the transaction's last statement reads again. The
+   * difference is the number of index entries that the poll has read.
+   */
   static final Statement ENTER =
       Statement.ofRows(select(PlannerSql.USE_INDEXES).select(PlannerSql.NO_SORT, ScanSql.ENTRIES));
 
@@ -104,8 +112,9 @@ final class PollSql {
   static final Statement POLL = poll();
 
   /**
-   * Returns the scopes in which a job is still blocked, although the previous job with its ordering
-   * key has finished.
+   * When a job finishes, the next job with its ordering key cannot be unblocked if another
+   * transaction has locked that job or the key. The unblocking is then postponed, and left to the
+   * workers. This query returns the scopes in which that has happened.
    */
   static final Statement POSTPONED =
       Statement.ofRows(

@@ -57,7 +57,11 @@ final class ReviewBacklog {
     return jobs;
   }
 
-  /** Reads the next candidates, and moves the cursors. */
+  /**
+   * Reads the next unreviewed jobs, and moves the cursors. The result also has jobs that need a
+   * second review ({@link ReviewSql#CLEARED}): their first review assumed that a failover had lost
+   * attempts, but the workers have since confirmed that it has not.
+   */
   private List<Row> scan(Connection dispatcher) throws SQLException {
     Binds binds = StoreSql.bind(new Binds(), store);
     RoundTrip roundTrip = new RoundTrip().add(Script.of(PollSql.ENTER, ReviewSql.CLEARED), binds);

@@ -41,9 +41,13 @@ import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Finds the waiting jobs that must be reviewed after a failover. The queries lock no rows. A group
- * is the jobs of one contract and scope that were last reviewed for the same failover. Deferred
- * jobs are sorted by their due time, so those of all scopes form one group.
+ * Finds the waiting jobs that must be reviewed after a failover. The queries lock no rows.
+ *
+ * <p>A <em>group</em> is the jobs of one contract and scope that were last reviewed for the same
+ * failover. They are adjacent in {@code dispatch_ready_idx} if they are ready, and in {@code
+ * dispatch_review_idx} if they are suspended or blocked by an ordering key. The first index sorts
+ * deferred jobs by due time before contract and scope, so those of all contracts and scopes form
+ * one group per failover.
  */
 final class ReviewSql {
 
@@ -111,7 +115,10 @@ final class ReviewSql {
     return state.and(StoreSql.isUsable()).and(JOB.FAILOVER_NO.lt(ServerSql.FAILOVER_NO));
   }
 
-  /** The ORDER BY makes the planner use the index that is meant for the condition. */
+  /**
+   * Both {@code dispatch_ready_idx} and {@code dispatch_review_idx} start with {@code failover_no}.
+   * Ordering by that column makes the planner use the one that covers {@code state}.
+   */
   private static Condition hasUnreviewed(Condition state) {
     return findsRow(selectOne().from(JOB).where(isUnreviewed(state)).orderBy(JOB.FAILOVER_NO));
   }

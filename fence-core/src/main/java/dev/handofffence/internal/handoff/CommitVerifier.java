@@ -30,7 +30,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CommitVerifier {
 
-  // The SQLSTATEs that the verification queries can raise.
+  // The SQLSTATEs that the verification queries can raise. The query for the transaction's status
+  // raises the first if the server has not assigned that ID. The query for the handoff record
+  // raises the second on a standby, because it includes a row lock.
   private static final String UNASSIGNED_TRANSACTION_ID = "22023";
   private static final String READ_ONLY = "25006";
 

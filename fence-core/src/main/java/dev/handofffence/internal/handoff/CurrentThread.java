@@ -75,6 +75,9 @@ public final class CurrentThread {
       SendCheck.Exempt<T, X> request) throws X {
     SendWindow open = window();
     if (open != null) {
+      // Suppose that the executor sends a payment, and its exempt query for that payment then
+      // fails. A report of "no effect" may describe only the query, so the window must not trust
+      // it.
       open.noteExemptRequest();
     }
     Exemption outer = EXEMPTION.get();

@@ -80,8 +80,9 @@ final class Endpoints {
   }
 
   /**
-   * Returns whether all endpoints of the URL are allowed. If not, the next call of {@link
-   * #discover} reads the data source's URL again, because a failover may have changed it.
+   * Returns whether all endpoints of the URL are allowed. After a failover, the queue's data source
+   * may connect to a server whose URL it did not have at first. A mismatch therefore makes the next
+   * call of {@link #discover} read that URL again, so that later handoffs on the new server pass.
    */
   private synchronized boolean isAllowed(String url) {
     boolean isAllowed = allowed.containsAll(Endpoint.of(url));

@@ -45,7 +45,11 @@ final class FenceErrors {
         cause);
   }
 
-  /** Wraps a failure of the cleanup statements. */
+  /**
+   * Wraps a failure of the cleanup statements. They check that a rollback has undone the callback,
+   * and raise {@link #CHECK_FAILED} if it has not. That happens if the callback has set a savepoint
+   * with the same name as one of the fence's, because the rollback stops there.
+   */
   static HandoffCleanupException notRestored(Exception cause) {
     String state = cause instanceof SQLException sql ? String.valueOf(sql.getSQLState()) : "";
     return switch (state) {

@@ -7,7 +7,8 @@ import javax.sql.DataSource;
  * The configuration that all fences of one queue share. Thread-safe.
  *
  * @param endpoints the database addresses (host, port and database name) that a handoff is allowed
- *     to use
+ *     to use. A copy of the database has the same store ID and epoch, so the fence compares
+ *     addresses to notice a connection to a copy.
  */
 public record FenceSettings(Endpoints endpoints, HandoffTimeouts timeouts, FenceWarnings warnings) {
 

@@ -23,9 +23,9 @@ final class FenceWarnings {
   private final Set<String> bypassingContracts = ConcurrentHashMap.newKeySet();
 
   /**
-   * Warns if the transaction that {@code in} has begun bypasses the framework's transaction
-   * manager. This is not an error, because an authorization that uses only that transaction is
-   * still correct.
+   * Warns if the application has begun the handoff's transaction itself, through {@code
+   * Handoff.in}, without the transaction manager of its framework, such as Spring. This is not an
+   * error, because an authorization that uses only that transaction is still correct.
    */
   void checkManager(String contract, TransactionRunner runner, Configuration transaction) {
     if (!bypassingContracts.contains(contract)

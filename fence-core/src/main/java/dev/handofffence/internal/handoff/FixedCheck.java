@@ -7,7 +7,8 @@ import dev.handofffence.SendRefusedException;
  * The {@link SendCheck} that an HTTP client gets for a request outside the provider call of a
  * handoff (protocol section 8). No handoff authorizes such a request, so the answer is fixed. The
  * request passes if the thread works for a running job whose provider safety is {@code IDEMPOTENT},
- * or if it runs inside {@link SendCheck#exempt}. Any other request is refused.
+ * or if it runs inside {@link SendCheck#exempt}, as a reconciler does. Any other request is
+ * refused.
  */
 enum FixedCheck implements SendCheck {
   PASSES,

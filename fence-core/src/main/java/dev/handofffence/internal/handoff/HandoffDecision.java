@@ -6,8 +6,9 @@ import dev.handofffence.HandoffResult;
  * The result of a fence call, with the data that {@link CommitVerifier} needs to verify its commit.
  *
  * @param handoffId identifies the handoff record
- * @param transactionId PostgreSQL's 64-bit transaction ID. If the handoff record is missing, the
- *     status of this transaction shows why.
+ * @param transactionId PostgreSQL's 64-bit ID of the handoff's transaction. If the verifier finds
+ *     no handoff record, it uses the ID to ask whether that transaction was rolled back or is still
+ *     in progress.
  * @param isCommitted whether the fence itself committed the transaction, which makes verification
  *     unnecessary
  */

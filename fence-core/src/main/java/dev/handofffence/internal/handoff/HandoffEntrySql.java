@@ -45,7 +45,8 @@ final class HandoffEntrySql {
 
   /**
    * Reads the session settings and locks the epoch. If the transaction is read-only or not READ
-   * COMMITTED, the statement fails without locking.
+   * COMMITTED, the statement fails without locking. It also clears the marker setting, so that a
+   * value in it can only mean that the next statement has verified the store.
    */
   private static final Statement CHECK_SESSION_AND_LOCK_EPOCH =
       Statement.ofRows(
@@ -74,6 +75,11 @@ final class HandoffEntrySql {
               .from(STORE)
               .where(StoreSql.IS_USABLE));
 
+  /**
+   * Puts the handoff's random ID into the marker setting, after the last savepoint. If the callback
+   * rolls back to one of the fence's savepoints, PostgreSQL reverts the setting, and the check
+   * after the callback notices that.
+   */
   private static final Field<String> SET_CALLBACK_MARKER =
       setLocally(MARKER_SETTING, CALLBACK_MARKER).as("mark");
 
@@ -86,8 +92,9 @@ final class HandoffEntrySql {
               .from(HandoffRowsSql.LOCKED_ROWS));
 
   /**
-   * The script must start with SAVEPOINT, which keeps the driver's autosave option from adding a
-   * savepoint of its own.
+   * With its autosave option, the driver sets a savepoint of its own before a script, and may
+   * release it afterward, which would also release the fence's savepoints. The driver sets none if
+   * the script starts with SAVEPOINT, so that statement must come first.
    */
   static final Script SCRIPT =
       Script.of(

@@ -45,8 +45,8 @@ final class HandoffSessionSql {
   /**
    * A transaction-local setting that marks the progress of a call. It is empty at first, holds the
    * epoch number once the store is verified, and holds the handoff's random ID during the callback.
-   * PostgreSQL reverts settings on rollback, so the ID disappears if the callback rolls
-   * back to one of the fence's savepoints.
+   * PostgreSQL reverts settings on rollback, so the ID disappears if the callback rolls back to one
+   * of the fence's savepoints.
    */
   static final String MARKER_SETTING = "durable.handoff";
 
@@ -57,8 +57,9 @@ final class HandoffSessionSql {
   static final Param<String> PLAIN_JOB_SCOPES = param("plain_scopes", SQLDataType.VARCHAR);
 
   /**
-   * Whether the callback has left {@code durable.scopes} alone. An assignment would have removed
-   * the spaces that {@link #scopesOf} adds.
+   * Whether the callback has left {@code durable.scopes} alone. The fence writes the value
+   * {@linkplain #scopesOf with spaces} and applications write it without, so this is false even if
+   * the callback has assigned the same scope.
    */
   static final Condition SCOPES_ARE_UNTOUCHED = customSetting(StoreSql.SCOPES).eq(JOB_SCOPES);
 
@@ -108,13 +109,19 @@ final class HandoffSessionSql {
    * Returns the value of {@code durable.scopes} that makes only the claim's scope visible to
    * row-level security. The spaces make no difference when the value is read as an array.
    *
-   * <p>Suppose that the callback sets the same scope itself, but for the whole session. That value would stay on the pooled connection, so the fence must clear it. The callback's value has no spaces, which shows the fence that the setting was assigned.
+   * <p>Suppose that the callback sets the same scope itself, but for the whole session. That value
+   * would stay on the pooled connection, so the fence must clear it. The callback's value has no
+   * spaces, which shows the fence that the setting was assigned.
    */
   static String scopesOf(Claim claim) {
     return "{ " + claim.scopeKey() + " }";
   }
 
-  /** Returns {@link #scopesOf} as PostgreSQL and applications write it. The check after the callback accepts this spelling too. */
+  /**
+   * Returns {@link #scopesOf} without the spaces, as PostgreSQL and applications write it. The
+   * callback must not change the visible scopes, but it may set the job's own scope again. The
+   * check after the callback therefore accepts this spelling too.
+   */
   static String plainScopesOf(Claim claim) {
     return "{" + claim.scopeKey() + "}";
   }

@@ -50,8 +50,12 @@ public final class InvocationBinder {
   }
 
   /**
-   * Creates an invocation whose fence is not active yet. The first call opens a connection to read
-   * the database's address from the connection's JDBC URL.
+   * Creates an invocation whose fence is not active yet.
+   *
+   * <p>A handoff compares the JDBC URL of its connection with that of the queue's data source, so
+   * that it cannot run on a copy of the database. The first call of this method opens a connection
+   * to read the latter URL, because requesting a second connection during a handoff could exhaust
+   * the pool.
    *
    * @throws dev.handofffence.FenceException {@code STORE_UNAVAILABLE} if no connection is available
    */

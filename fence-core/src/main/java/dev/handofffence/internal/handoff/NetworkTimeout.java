@@ -9,8 +9,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A five-second timeout that several round trips share. It starts with the first round trip. If the
- * timeout expires, the driver closes the connection. Not thread-safe.
+ * Limits the round trips that a cancellation token does not interrupt, such as the rollback of a
+ * canceled handoff or the verification of a commit. All round trips of one instance share five
+ * seconds, which start with the first of them. If the timeout expires, the driver closes the
+ * connection. Not thread-safe.
  */
 final class NetworkTimeout {
 

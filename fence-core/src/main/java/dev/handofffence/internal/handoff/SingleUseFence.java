@@ -45,7 +45,9 @@ final class SingleUseFence implements Handoff.Fence {
   }
 
   /**
-   * Returns the prepared handoff, whose commit is not verified yet, or throws the first failure.
+   * Runs the application's transaction, which must call {@link #execute} exactly once, and returns
+   * the prepared handoff or throws the first failure. The application may have rolled back without
+   * throwing, so the caller must still verify that the handoff has committed.
    */
   HandoffResult runIn(Handoff.Transaction transaction) {
     try {

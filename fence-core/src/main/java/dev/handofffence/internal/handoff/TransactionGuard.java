@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Aborts a transaction that the library has begun if it is still open five seconds after its
- * attempt was canceled. The fence cancels only its own statements, whereas this class also covers
- * the commit and the rollback. Thread-safe.
+ * attempt was canceled. {@code HandoffCall} reacts to a cancellation only while it runs, but the
+ * commit or rollback comes afterward and can block too, for example if the server stops responding.
+ * Thread-safe.
  */
 final class TransactionGuard implements AutoCloseable {
 

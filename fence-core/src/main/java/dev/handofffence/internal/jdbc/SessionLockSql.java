@@ -20,8 +20,10 @@ import org.jooq.impl.SQLDataType;
 import org.postgresql.PGConnection;
 
 /**
- * A shared advisory lock that lasts as long as a database session. It blocks nobody; it shows that
- * its holder is still connected.
+ * Shared advisory locks that last as long as a database session, and block nobody. A worker holds
+ * one for its ID. PostgreSQL keeps the lock while the worker is frozen, and releases it when the
+ * worker's sessions end. Other processes can thus tell a frozen worker, which may still send, from
+ * a dead one.
  */
 public final class SessionLockSql {
 

@@ -21,7 +21,9 @@ public record Addressee(
     long scopeKey, String contract, @Nullable UUID providerKey, @Nullable String reference) {
 
   /**
-   * Finds, locks and reads the job. The transaction must meet the conditions of {@link Jobs}.
+   * Finds, locks and reads the job, together with any unmatched facts about the reference. The
+   * transaction must hold the shared epoch lock, have checked for a failover, and have made the
+   * scope visible (see {@link Jobs}).
    *
    * @throws FenceException {@code SEVERAL_JOBS_MATCH} if several jobs have the reference
    */

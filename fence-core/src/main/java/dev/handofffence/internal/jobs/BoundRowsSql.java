@@ -35,7 +35,10 @@ import org.jooq.impl.SQLDataType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds statements that copy a list of Java objects to the rows of a table.
+ * Builds statements that insert, update or delete the rows of a table for a list of Java objects.
+ * Each call of {@code set} says how to get one column's value from an object. A statement receives
+ * these values as one array parameter per column, and unnests them into the <em>bound rows</em>,
+ * one for each object. Its SQL is therefore the same for any number of objects.
  *
  * @param <S> the type of the objects
  */

@@ -47,8 +47,9 @@ public final class Jobs {
   private Jobs() {}
 
   /**
-   * Splits jobs, in order, into modifiable batches that are small enough to {@link #read}. A job
-   * has a permit for every claim, so the number of jobs says little about the size of a read.
+   * Splits jobs, in order, into modifiable batches of at most {@link #MAX_PERMITS} permits. A job
+   * that has more is a batch of its own. {@link #read} loads all permits of a job into memory, and
+   * there is one for every claim, so limiting the number of jobs would not limit the memory.
    */
   public static <T> List<List<T>> batches(
       Connection connection, List<T> jobs, Function<T, JobKey> key) throws SQLException {
@@ -82,7 +83,9 @@ public final class Jobs {
   }
 
   /**
-   * Returns the jobs by ID. Omits a job if the rows that hold its state are missing or unreadable.
+   * Returns the jobs that {@link #read} has found, by ID. Omits a damaged job, so that it does not
+   * fail the rest of its batch. For example, a partial copy of the store may lack a job's contract
+   * row, or the job's facts may be impossible to decode.
    */
   public static Map<UUID, Job> found(Results results) {
     return JobReadSql.jobs(results);

@@ -61,8 +61,9 @@ public final class OrderingSql {
                       .build())));
 
   /**
-   * Unblocks the jobs, and wakes a worker for each. Does nothing if the store's ID, epoch or schema
-   * version is not the expected one, because the epoch number is then null.
+   * The statement of {@link #unblockPostponed}. It also wakes a worker for each job that it
+   * unblocks. Does nothing if the store's ID, epoch or schema version is not the expected one,
+   * because the epoch number is then null.
    */
   private static final Script UNBLOCK_POSTPONED =
       Script.of(
@@ -71,12 +72,18 @@ public final class OrderingSql {
 
   private OrderingSql() {}
 
-  /** Locks the jobs' keys, and may wait for other transactions. Must precede the jobs' writes. */
+  /**
+   * Locks the jobs' keys until the transaction ends, so that the jobs of a key get their positions
+   * in commit order. May wait for other transactions. Must precede the jobs' writes.
+   */
   public static RoundTrip lockKeys(RoundTrip roundTrip, List<OrderedJob> jobs) {
     return jobs.isEmpty() ? roundTrip : roundTrip.add(LOCK_KEYS, binds(jobs));
   }
 
-  /** Puts each job behind the others with its key, in list order. Must follow the jobs' writes. */
+  /**
+   * Puts each job behind the others with its key, in list order. The position is stored in the
+   * job's dispatch row, so this must follow the statement that inserts that row.
+   */
   public static RoundTrip append(RoundTrip roundTrip, List<OrderedJob> jobs) {
     return jobs.isEmpty() ? roundTrip : roundTrip.add(APPEND, binds(jobs));
   }
@@ -91,7 +98,11 @@ public final class OrderingSql {
         UNBLOCK_POSTPONED, StoreSql.bind(new Binds(), store).set(SCOPES.parameter(), scopes));
   }
 
-  /** Returns the finished jobs that the changes reopen, in their earlier order. */
+  /**
+   * Returns the jobs with an ordering key that were finished and become unfinished again, as when
+   * an operator retries them. They are sorted by their former positions, so that they keep their
+   * order among themselves when they are appended again.
+   */
   static List<OrderedJob> reopened(List<Change> changes) {
     return changes.stream()
         .filter(change -> change.job().row().orderingKey != null)

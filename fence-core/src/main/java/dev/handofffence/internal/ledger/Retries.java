@@ -78,6 +78,7 @@ record Retries(List<Request> attempts) {
    * so it stays open.
    */
   private boolean webhookCanPrecede(Fact rejection, Request accepted) {
+    // A webhook's rejection has the generation of the last attempt that had begun when it arrived.
     boolean arrivedBefore = rejection.generation() < accepted.generation();
     return arrivedBefore || followsRejection(accepted);
   }

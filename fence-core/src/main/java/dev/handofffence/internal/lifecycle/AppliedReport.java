@@ -14,8 +14,9 @@ public record AppliedReport(Instant from, Instant to, int failoverNo) {
 
   /**
    * How long a report must begin before a failover's <em>loss interval</em>, the period in which
-   * claims may have been lost. The store still knows the payments of that earlier time, so it
-   * notices if the report is incomplete.
+   * claims may have been lost. The store has no record of a lost payment, so it cannot notice that
+   * a report omits one. It does know the payments from before the interval, and a report that omits
+   * those reveals itself as incomplete.
    */
   private static final Duration OVERLAP = Duration.ofHours(1);
 

@@ -29,7 +29,7 @@ public enum Exit {
   SNOOZED(Fact.Kind.NOT_SENT, Retry.WITHOUT_USING_AN_ATTEMPT),
   /** Like {@link #SNOOZED}, but the provider requested the delay. */
   THROTTLED(Fact.Kind.NOT_SENT, Retry.WITHOUT_USING_AN_ATTEMPT),
-  /** This worker cannot decode the payload or create the executor. */
+  /** This worker cannot get the job's payload, account or executor, or cannot bind its scope. */
   UNAVAILABLE(Fact.Kind.NOT_SENT, Retry.WITHOUT_USING_AN_ATTEMPT),
   /**
    * The worker stalled before its call, and then did not send, because the contract's limit on the

@@ -6,10 +6,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a job was like when its reconciler was called, which limits what the answer can mean
- * (protocol section 7).
+ * What a job was like when its reconciler was called (protocol section 7). The job can change
+ * during the call, for example through a webhook or a new attempt, and the answer may then be
+ * outdated.
  *
- * @param at a database time before the call
+ * @param at a database time before the call. A lookup that began too soon after a request cannot
+ *     prove that the request had no effect.
+ * @param revision the job's revision before the call, which reveals whether it has changed since
  * @param operation the reference that the reconciler was given, if any
  */
 public record LookupStart(Instant at, long revision, @Nullable String operation) {

@@ -41,6 +41,8 @@ public record ReportRule(
    * wrong days also causes the other problems, whose remedies would then mislead.
    */
   public void check() {
+    // A failover since the report was applied may have lost the lines that were recorded from it.
+    // Jobs that have paid would then look unpaid.
     if (report.mayHaveLostLines(failovers.isEmpty() ? 0 : failovers.get(0).id())) {
       throw new FenceException(
           Problem.REPORT_PERIOD_TOO_SHORT, "one was recorded after the report was applied");
@@ -79,9 +81,9 @@ public record ReportRule(
    * night, so it lacks the payouts that the store recorded just before the failover. It then also
    * lacks the ones that the failover has lost.
    *
-   * <p>A success that an earlier settlement report has listed gets no conflict, and is not counted
-   * in {@code missingPayments}. If this report lacks it, this report is incomplete all the same, so
-   * {@code listedElsewhere} prevents the release too.
+   * <p>{@code missingPayments} counts only the successes that no report has listed. If this report
+   * lacks a success that an earlier one has listed, it is incomplete all the same, so {@code
+   * listedElsewhere} prevents the release too.
    */
   private void checkPayments() {
     if (missingPayments > 0) {
@@ -96,7 +98,8 @@ public record ReportRule(
   /**
    * Every operation of the report must have a job. Suppose that a bank's report has no provider
    * keys, so the line of a lost payout finds no job. That job would look unpaid, and be sent again.
-   * A line of a declined payout needs its job too, or the release would repeat a request that the bank has already refused.
+   * A line of a declined payout needs its job too, or the release would repeat a request that the
+   * bank has already refused.
    */
   private void checkJobs() {
     if (operationsWithoutJob > 0) {

@@ -29,7 +29,8 @@ public final class OutageLog {
   }
 
   /**
-   * Records a failure. The reason must be a constant, a code or a SQLSTATE, never a server message.
+   * Records a failure. The reason is logged, so it must be a constant, a code or a SQLSTATE. A
+   * message from the database server may contain application data.
    *
    * @param bug an unexpected exception for {@link FailureLog#warn}, or null if the reason says
    *     enough

@@ -145,7 +145,10 @@ public final class Loop {
     return started != null && !started.isAlive() && !stopped;
   }
 
-  /** Restarts {@link #nanosInIteration}. A task with many steps calls this between them. */
+  /**
+   * Restarts {@link #nanosInIteration}, by which health checks detect a blocked loop. A task with
+   * many steps calls this between them, so that a long iteration is not taken for a blocked one.
+   */
   public void markProgress() {
     iterationStartedAt = System.nanoTime();
   }
@@ -181,7 +184,9 @@ public final class Loop {
     nextRunAt = System.nanoTime() + nanos;
     sleeping = true;
     wakeSignal.await(nanos);
-    Thread.interrupted(); // a listener's interrupt must not reach the next iteration
+    // The task can call the application's listeners, which may leave this thread interrupted. Clear
+    // the flag, so that it does not affect the next iteration.
+    Thread.interrupted();
     iterationStartedAt = System.nanoTime();
     nextRunAt = iterationStartedAt + FAR_FUTURE_NANOS;
     sleeping = false;

@@ -20,7 +20,10 @@ public final class PoolSize {
 
   private static final Logger LOG = LoggerFactory.getLogger(PoolSize.class);
 
-  /** The number of connections that an idle worker holds. See {@link Connections}. */
+  /**
+   * An idle worker holds a main connection and a heartbeat connection. Under load, it borrows a
+   * third one for its claims. See {@link Connections}.
+   */
   private static final int HELD_WHEN_IDLE = 2;
 
   private static final int HELD_UNDER_LOAD = 3;

@@ -18,8 +18,9 @@ final class NextSteps {
   private NextSteps() {}
 
   /**
-   * Returns the next step, or null if there is none to suggest. An unfinished job that needs
-   * attention but no decision continues by itself, without making progress.
+   * Returns the next step, or null if there is none to suggest. If an unfinished job needs
+   * attention but its status is not {@code NEEDS_DECISION}, the workers are still trying it without
+   * making progress, so the advice is to fix the cause or cancel the job.
    */
   static @Nullable NextStep of(WorkOperator operator, WorkView work) {
     if (work.state().isTerminal()) {

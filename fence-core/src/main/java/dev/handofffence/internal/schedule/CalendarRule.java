@@ -48,8 +48,10 @@ record CalendarRule(ChronoUnit unit, int day, LocalTime time, ZoneId zone) {
   }
 
   /**
-   * Returns the period of this rule in which a run of an earlier timing falls. A cron run's label
-   * has its local date, which is used even if this rule has another time zone.
+   * Returns the period of this rule in which a run falls that may have been planned under another
+   * timing, such as a cron expression that this rule has replaced. If the run's label has a local
+   * date or a period of this rule's length, that decides, even if this rule has another time zone.
+   * Otherwise the run's time does.
    */
   CalendarPeriod periodOf(PlannedRun run) {
     CalendarPeriod named = CalendarPeriod.parse(run.label());

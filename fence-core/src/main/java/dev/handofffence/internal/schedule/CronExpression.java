@@ -106,8 +106,9 @@ final class CronExpression {
   }
 
   /**
-   * Returns the text that identifies a run: the name of its day, week or month, or its local time
-   * if the expression can fire several times a day.
+   * Returns the text that identifies a run in the key of its job: the name of its day, week or
+   * month, or its local time if the expression can fire several times a day. A daily run thus keeps
+   * its key if it is moved to another time of the day.
    */
   String label(LocalDateTime run) {
     return period == null

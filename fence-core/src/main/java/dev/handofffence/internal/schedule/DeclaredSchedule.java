@@ -30,7 +30,10 @@ public record DeclaredSchedule(Schedule schedule, NewWork template, String manif
         schedule, template, prefix(name) + HexFormat.of().formatHex(digest, 0, 16));
   }
 
-  /** Whether a manifest entry names a stored schedule. */
+  /**
+   * Whether a manifest entry names a stored schedule. A renamed schedule matches both of its names,
+   * because a worker that declares it without {@code renamedFrom} knows only one of them.
+   */
   public static boolean isAbout(String manifestEntry, StoredSchedule schedule) {
     String newName = schedule.newName();
     return manifestEntry.startsWith(prefix(schedule.name()))

@@ -23,7 +23,8 @@ record FiringPlan(List<PlannedRun> enqueued, List<PlannedRun> skipped, PlannedRu
    * Decides which of the runs from {@code first} until {@code now} to enqueue. {@code catchUp} says
    * what happens to runs that were missed, for example during an outage.
    *
-   * @param isExcluded matches the runs to skip whatever {@code catchUp} says
+   * @param isExcluded matches the runs to skip whatever {@code catchUp} says, such as those that
+   *     fell due while the schedule was paused
    */
   static FiringPlan of(
       PlannedRun first,

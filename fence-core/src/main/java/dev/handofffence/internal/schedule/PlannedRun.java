@@ -6,9 +6,9 @@ import java.time.Instant;
  * One occurrence of a schedule.
  *
  * @param label the end of the job's key: the period of a calendar schedule or of a cron expression
- *     that fires at most once a day, or else the planned time. The time is in UTC if the schedule
- *     has a fixed interval, or if its cron expression matches all 24 hours of the day. Otherwise it
- *     is in local time.
+ *     that fires at most once a day, or else the planned time. That is normally the local time. A
+ *     fixed interval, or a cron expression that matches all 24 hours, can run twice at the same
+ *     local time when the clocks go back, so its label is in UTC.
  */
 public record PlannedRun(Instant at, String label) {
   static PlannedRun of(Instant at) {

@@ -124,8 +124,8 @@ public final class Recurrence {
    * Returns the run that follows another. A calendar schedule, which runs once per day, week or
    * month, normally continues with the next such period, however late that is, so that none is
    * missed. It skips ahead only if it has been given a later start than that period. Any other
-   * schedule continues with its first run after both the given one and {@code changedAt}, because a
-   * new timing does not apply to the past.
+   * schedule continues with its first run after both the given one and the last change of its
+   * timing ({@code changedAt}), because a new timing does not apply to the past.
    */
   PlannedRun successor(PlannedRun run, Instant changedAt) {
     CalendarPeriod period = CalendarPeriod.parse(run.label());

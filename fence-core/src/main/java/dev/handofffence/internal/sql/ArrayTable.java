@@ -66,7 +66,10 @@ public final class ArrayTable<S> {
     return columns;
   }
 
-  /** Binds one object to the {@link ArrayColumn#scalar} parameters instead of the arrays. */
+  /**
+   * Binds one object for a statement that handles only a single row. Such a statement is simpler,
+   * because it uses each column's {@link ArrayColumn#scalar} parameter instead of the table.
+   */
   public Binds bindScalars(Binds binds, S row) {
     columns.forEach(column -> column.bindScalar(binds, row));
     return binds;

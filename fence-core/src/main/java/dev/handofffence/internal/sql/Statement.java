@@ -77,7 +77,10 @@ public final class Statement {
     return text;
   }
 
-  /** Returns the SQL with {@link #PARAMETER_MARKER} for each parameter. */
+  /**
+   * Returns the SQL with {@link #PARAMETER_MARKER} for each parameter. {@code JooqExecution} splits
+   * it at the markers to build the query that the application's jOOQ listeners see.
+   */
   String template() {
     return template;
   }

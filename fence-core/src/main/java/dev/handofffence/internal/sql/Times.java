@@ -10,7 +10,7 @@ import org.jooq.types.YearToSecond;
 
 /**
  * Date and time arithmetic in SQL. Hot paths transfer timestamps as seconds since 1970 in a double,
- * which preserves microseconds until the year 2255.
+ * which preserves microseconds until the year 2242.
  */
 public final class Times {
 

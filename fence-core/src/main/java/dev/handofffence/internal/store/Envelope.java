@@ -14,7 +14,8 @@ import java.util.List;
  *
  * @param tag usually empty. For a result, it is a keyed digest, so that two results can be compared
  *     without decrypting them. For a payload, it can say that the job was enqueued before
- *     encryption was turned on.
+ *     encryption was turned on. An attempt of such a job may still store a plaintext result, which
+ *     an encrypted store would otherwise refuse to read.
  */
 @SuppressWarnings("ArrayRecordComponent") // The arrays are never modified or compared.
 public record Envelope(int keyId, byte[] tag, byte[] ciphertext) {
@@ -26,7 +27,7 @@ public record Envelope(int keyId, byte[] tag, byte[] ciphertext) {
   /** The length of {@link #header}. */
   public static final int HEADER_BYTES = 8;
 
-  /** Returns how every value starts that is encrypted with a key. */
+  /** Returns the prefix of all values that are encrypted with the given key. */
   public static byte[] header(int keyId) {
     return ByteBuffer.allocate(HEADER_BYTES).put(ENCRYPTED).putInt(keyId).array();
   }

@@ -43,16 +43,19 @@ public final class FindJobSql {
   private static final Param<String> KEY = param("key", SQLDataType.VARCHAR);
 
   /**
-   * The encoded result, or null. It is in the applied permit, unless the success was reported after
-   * the job had finished.
+   * The encoded result, or null. When a job succeeds, its result is stored in the permit in the
+   * state {@code applied}. A job that has already failed or been canceled gets no such permit. If a
+   * webhook then reports a success, for example, the result is only in the table {@code outcome}.
    */
   static final Field<byte[]> RESULT =
       coalesce(resultOfPermit(), when(WORK_STATE.EFFECT.eq(inline("yes")), resultOfOutcome()))
           .as("result");
 
   /**
-   * Whether the job's effect is not "yes", and the server has had a failover that no transaction
-   * has recorded yet. That failover may have lost an attempt.
+   * Whether a failover that no transaction has recorded yet may have changed the job's effect. The
+   * view {@code work_state} knows only the recorded failovers, so it can show "no" although the new
+   * one has lost an attempt. Callers must then report "unknown". A lost attempt cannot undo an
+   * effect, so this is false if the effect is "yes".
    */
   public static final Field<Boolean> HAS_PENDING_FAILOVER =
       field(
@@ -183,8 +186,9 @@ public final class FindJobSql {
   }
 
   /**
-   * Returns the first reported result of the job in {@code work}, or null. It counts only while the
-   * effect is "yes".
+   * Returns the first result among the {@code outcome} rows of the job in {@code work}, or null.
+   * The row remains if its success is later disputed or reversed, so this is the job's result only
+   * while the effect is "yes".
    */
   public static Field<byte[]> resultOfOutcome() {
     return field(

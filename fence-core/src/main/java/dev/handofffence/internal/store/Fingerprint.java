@@ -29,7 +29,11 @@ public final class Fingerprint {
    */
   private static final int MAX_PLAIN_SCALE = 100;
 
-  /** A fraction of at least a millionth has no exponent, even if its scale exceeds that limit. */
+  /**
+   * A number of at least a millionth is written without an exponent even if its scale is above
+   * {@link #MAX_PLAIN_SCALE}, because that adds only a few leading zeros. The threshold is that of
+   * {@link BigDecimal#toString()}.
+   */
   private static final int MIN_PLAIN_EXPONENT = -6;
 
   private Fingerprint() {}
@@ -50,7 +54,9 @@ public final class Fingerprint {
   }
 
   /**
-   * Writes a number without trailing zeros in its fraction, and without an exponent unless it is very large or small. It works on the text, because the arithmetic of {@link BigDecimal} takes quadratic time in the number of digits.
+   * Writes a number without trailing zeros in its fraction, and without an exponent unless it is
+   * very large or small. It works on the text, because the arithmetic of {@link BigDecimal} takes
+   * quadratic time in the number of digits.
    */
   private static String normalize(MatchResult number) {
     String fraction = Objects.requireNonNullElse(number.group(3), "");

@@ -5,7 +5,9 @@ import java.util.Set;
 /**
  * Identifies the encryption keys of a process.
  *
- * @param digest the ID of the digest key in hexadecimal; empty if the process has no keys
+ * @param digest the ID, in hexadecimal, of the key with which the process computes digests, such as
+ *     the fingerprints of jobs. That key never changes, so all processes of an encrypted store must
+ *     have the same one. Empty if the process has no keys.
  * @param primary the ID of the key with which it encrypts
  * @param readable the IDs of the keys with which it can decrypt
  */

@@ -53,8 +53,10 @@ public record Place(Content content, long scopeKey, String contract, String name
   }
 
   /**
-   * Returns the associated data of a ciphertext. It also covers the tag, which an {@link Envelope}
-   * stores unencrypted next to the ciphertext.
+   * Returns the associated data of a ciphertext.
+   *
+   * @param tag what the {@link Envelope} stores unencrypted next to the ciphertext, such as a keyed
+   *     digest for comparing results. It is included so that decryption fails if it was changed.
    */
   byte[] associatedData(byte[] tag) {
     return new CanonicalDigest("handoff-fence-place-1")

@@ -80,7 +80,8 @@ public final class ScopedSql {
   /**
    * Returns the first statement of a transaction. The statement evaluates the given expressions in
    * order, for example to change a setting or acquire a lock. It also makes the planner use index
-   * lookups.
+   * lookups, because a plan that was cached while a table was small would otherwise keep scanning
+   * the whole table as it grows.
    */
   public static Statement configure(Field<?>... settingsAndLocks) {
     return Statement.of(select(settingsAndLocks).select(PlannerSql.USE_INDEXES));

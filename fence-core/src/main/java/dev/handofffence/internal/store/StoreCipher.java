@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * authenticated but not encrypted.
  *
  * <p>The store, not the process, decides whether data is encrypted. {@link StoreCheck} reports that
- * setting whenever it checks the store. An instance that has seen encryption on never turns it off.
+ * setting whenever it checks the store. A failover or restore can bring back a store from before
+ * encryption was turned on. An instance that has seen encryption on keeps encrypting even then.
  */
 public final class StoreCipher {
 
@@ -136,9 +137,13 @@ public final class StoreCipher {
   }
 
   /**
-   * Returns the stored form of an attempt's result, which can be compared with those of the job's
-   * other attempts. A process without keys gets here only if the attempt started before encryption
-   * was turned on. It stores the result unencrypted, because it would otherwise be lost.
+   * Returns the stored form of an attempt's result. If two attempts succeed without a reference,
+   * different results reveal that the effect has happened twice. Equal results can have different
+   * ciphertexts, so an encrypted result gets a keyed digest as its tag, by which results are
+   * compared without being decrypted.
+   *
+   * <p>If encryption is turned on while an attempt is running, its worker may lack the right keys.
+   * The result is then stored unencrypted, because it would otherwise be lost.
    */
   public byte[] sealResult(Place place, byte[] result) {
     if (!isOn() || problem().isPresent()) {
@@ -208,8 +213,9 @@ public final class StoreCipher {
       if (place.content() != Content.RESULT) {
         throw e;
       }
-      // A webhook can report a result before any job has its reference. That result was encrypted
-      // without a provider key.
+      // A result's place normally includes the job's provider key. But a webhook can report a
+      // result with only a reference, before any job has that reference. The provider key was then
+      // unknown when the result was encrypted, so try the place without it.
       return decrypt(
           Place.ofResult(place.scopeKey(), place.contract(), null), Envelope.parse(stored));
     }

@@ -23,6 +23,11 @@ public record StoredValues(
     return cipher.open(Place.ofPayload(scopeKey, contract, key), Objects.requireNonNull(payload));
   }
 
+  /**
+   * Decrypts the result. A fully encrypted store accepts an unencrypted result only if its job is
+   * older than encryption. The payload is passed along because a tag in it shows whether the job is
+   * that old.
+   */
   public byte[] openResult() {
     return cipher.openResult(
         Place.ofResult(scopeKey, contract, providerKey),

@@ -69,7 +69,10 @@ public final class WakeSql {
 
   public static final Statement LISTEN = Statement.ofText("LISTEN " + CHANNEL);
 
-  /** Must run before the connection is returned to a pool. */
+  /**
+   * Must run before the connection is returned to a pool. The session would otherwise keep
+   * receiving notifications that its next borrower never reads.
+   */
   public static final Statement UNLISTEN = Statement.ofText("UNLISTEN " + CHANNEL);
 
   /**

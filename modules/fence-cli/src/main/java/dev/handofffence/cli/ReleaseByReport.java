@@ -136,7 +136,8 @@ record ReleaseByReport(
     if (!open.isEmpty()) {
       // A job that became due only after the failover was detected gets no loss, so no release
       // applies to it. Suppose that the former server sent such a job, and the report lists the
-      // provider's decline. That does not end the job, so the operator has to cancel it.
+      // provider's decline. The store has no attempt to which that decline could belong, so it does
+      // not end the job, and the operator has to cancel it.
       command
           .err()
           .println(

@@ -80,8 +80,8 @@ final class WorkListCommand extends StoreCommand {
           .with("effect", work.effect())
           .with("code", work.code())
           .with("note", work.isReversed() ? "reversed" : null)
-          // Leave it blank, because 0 would claim that the job never ran, and a failover may have
-          // lost an attempt.
+          // If the store has no attempt, leave the cell blank. A failover may have lost the record
+          // of one, so 0 could wrongly suggest that the job never ran.
           .with("attempt", work.lastAttempt() == 0 ? null : work.lastAttempt())
           .with("changed", work.changedAt())
           .with("due", work.dueAt().or(work::nextLookupAt))

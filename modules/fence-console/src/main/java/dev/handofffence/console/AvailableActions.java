@@ -98,9 +98,10 @@ final class AvailableActions {
 
   /**
    * Returns an action's dry run. The three findings (applied, rejected and ruled out) are normally
-   * refused for the same reasons, so they share the dry run of RULED_OUT, the only one whose
-   * description depends on the result. The exception is a job with an open operation: it cannot be
-   * ruled out, but the other two findings are allowed. They then share the dry run of REJECTED.
+   * refused for the same reasons, so one dry run serves all three. It is that of RULED_OUT, because
+   * the page must say whether that finding sends the job again, whereas the texts of the other two
+   * do not depend on a dry run. The exception is a job with an open operation: it cannot be ruled
+   * out, but the other two findings are allowed. They then share the dry run of REJECTED.
    */
   private CommandResult dryRunFor(Action action) {
     if (action != Action.APPLIED && action != Action.REJECTED) {
@@ -113,7 +114,9 @@ final class AvailableActions {
   }
 
   /**
-   * Makes a dry run of an action with every option selected, and a placeholder for the start time.
+   * Makes a dry run of an action before the operator has filled in its form. It assumes the options
+   * that allow the retry of a canceled or rejected job, so that the page offers that retry, and
+   * uses a placeholder for the start time of a reschedule.
    */
   private CommandResult dryRun(Action action) {
     Map<String, String> fields = new HashMap<>();

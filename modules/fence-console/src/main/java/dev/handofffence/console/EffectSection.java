@@ -19,7 +19,8 @@ import java.util.Set;
  * reference.
  *
  * @param flowWait the pause, limit, hold or circuit breaker that delays the job, if any
- * @param content the payload and result, or empty if the user may not read them
+ * @param content the payload and result, or empty if the user may not read them or they cannot be
+ *     decrypted
  */
 record EffectSection(
     WorkDetails details,

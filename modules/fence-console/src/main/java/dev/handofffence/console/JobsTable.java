@@ -52,9 +52,10 @@ final class JobsTable {
 
   /**
    * Moves the explanation of a group of rows above the table if all of them have the same one. The
-   * rows then show only their status and code. Succeeded jobs and those that need a decision keep
-   * the explanation in their rows if they have no code. Without it, a success that no longer stands
-   * would look like a confirmed one, and the row would not say which decision is needed.
+   * rows then show only their status and code. For succeeded jobs and those that need a decision,
+   * the status alone says too little, so those without a code keep the explanation in their rows.
+   * Otherwise, a succeeded job whose payment is now disputed would look like a confirmed one, and a
+   * suspended job would not show which decision it needs.
    */
   private void shareExplanation(Cause cause, List<WorkView> group) {
     long texts = group.stream().map(work -> explain(work).text()).distinct().count();

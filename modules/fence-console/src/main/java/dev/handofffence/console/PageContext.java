@@ -54,7 +54,10 @@ record PageContext(
     return RefusalLog.singleLine(request.user().name());
   }
 
-  /** Whether scopes are worth showing. It queries the database, so ask once for a list. */
+  /**
+   * Whether pages show the names of scopes, which they do only if the store has more than one. This
+   * queries the database, so call it once for a list instead of once for each row.
+   */
   boolean showsScopes() {
     return operator.hasSeveralScopes();
   }

@@ -12,7 +12,8 @@ import java.util.Optional;
  * @param button the label of the button that confirms it
  * @param danger the warning of an action that can move money, assert a payment or stop billing
  * @param details what is affected, and how
- * @param pinned form fields that limit the action to what the preview has shown
+ * @param pinned values that the confirmation form sends back, such as a digest of the rows shown.
+ *     The data can change before the operator confirms, and these limit the action to the preview.
  */
 record Plan(
     String name, String button, Optional<Html> danger, Html details, Map<String, String> pinned) {

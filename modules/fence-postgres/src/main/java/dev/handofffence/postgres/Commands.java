@@ -19,7 +19,8 @@ final class Commands {
    * @throws IOException with the output if the program fails or times out
    */
   static String run(ProcessBuilder command) throws IOException {
-    // A pipe would stay open for as long as a server that the program has started.
+    // A program such as pg_ctl starts a server, which inherits its output. Reading that output from
+    // a pipe would block until the server exits, so it goes to a file.
     Path output = Files.createTempFile("fence-postgres-", ".log");
     try {
       Process process = command.redirectErrorStream(true).redirectOutput(output.toFile()).start();

@@ -88,7 +88,8 @@ public final class PackagedBinaries {
    * servers share one copy next to their own directories. If that copy is damaged or belongs to
    * someone else, they share a new copy under the next free name.
    *
-   * @param server a server's new directory, which the current user still owns
+   * @param server a server's new directory, whose owner is taken to be the current user. If that is
+   *     root, the caller gives the directory to an unprivileged user only after this call.
    */
   static Path install(byte[] archive, Path server) throws IOException {
     UserPrincipal user = Files.getOwner(server);
@@ -143,7 +144,8 @@ public final class PackagedBinaries {
     List<Path> files = Directories.list(target);
     Files.writeString(count, Integer.toString(files.size()));
     for (Path file : files) {
-      // Whatever the umask, the server's user must be able to run the programs.
+      // If the JVM runs as root, the server runs as another user. That user must be able to run the
+      // programs, whatever the umask.
       if (Directories.IS_POSIX && !Files.isSymbolicLink(file)) {
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
       }

@@ -20,9 +20,9 @@ import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Chooses the jOOQ configuration that handoff and completion callbacks receive: the application's
- * own for the queue's database, or a blank one if it has none. The choice is deferred until all
- * beans exist, because a {@code DSLContext} may depend on the queue through the transaction
- * manager.
+ * own for the queue's database, or a blank one if it has none. A {@code DSLContext} may need the
+ * transaction manager, which may in turn depend on the queue. Choosing while the queue is created
+ * would then be a circular dependency, so the choice is deferred until all beans exist.
  */
 final class ApplicationJooq implements SmartInitializingSingleton {
 
@@ -32,6 +32,7 @@ final class ApplicationJooq implements SmartInitializingSingleton {
   /** Identifies a database by its name and the time at which its server started. */
   private static final String DATABASE =
       "select current_database(), extract(epoch from pg_postmaster_start_time())";
+
   private static final String SEARCH_PATH = "select current_schemas(false)::text";
 
   private final DataSource database;
@@ -103,7 +104,8 @@ final class ApplicationJooq implements SmartInitializingSingleton {
     if (!ask(bean, connections, DATABASE).equals(ask("The queue", own, DATABASE))) {
       return false;
     }
-    // Callbacks run on the queue's connections, where unqualified names would mean other tables.
+    // A callback gets this configuration, but runs on the queue's connections. If those have
+    // another search_path, the application's unqualified table names could mean other tables.
     if (!ask(bean, connections, SEARCH_PATH).equals(ask("The queue", own, SEARCH_PATH))) {
       throw new SetupException(
           bean + " uses the queue's database, but its connections have another search_path.",

@@ -30,8 +30,8 @@ final class FenceEndpoint {
   private final List<Worker> localWorkers;
 
   /**
-   * Null unless the application has a unique {@code WorkOperator} bean. The endpoint then shows
-   * only the health of this process's workers.
+   * The application's {@code WorkOperator} bean, or null if it has no unique one. Without it, the
+   * endpoint shows only the health of this process's workers.
    */
   private final @Nullable WorkOperator operator;
 

@@ -8,7 +8,8 @@ import org.springframework.boot.availability.ReadinessState;
 import org.springframework.context.ApplicationListener;
 
 /**
- * Delays irreversible work until the application first accepts traffic. Until then, its {@code
+ * Delays the start of the worker and of the retention thread until the application first accepts
+ * traffic, because running or purging a job cannot be undone. Until then, the application's {@code
  * ApplicationRunner} beans may still be loading what jobs need, or may fail the startup.
  * Thread-safe.
  */

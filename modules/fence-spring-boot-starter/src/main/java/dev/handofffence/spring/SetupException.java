@@ -19,14 +19,21 @@ final class SetupException extends IllegalStateException {
     this(problem, fix, null);
   }
 
-  /** The message includes the fix, because a failed test shows only the exception. */
+  /**
+   * When an application fails to start, {@code FenceFailureAnalyzer} prints the problem and the fix
+   * separately. A failed test shows only the exception, so the message contains both.
+   */
   SetupException(String problem, String fix, @Nullable Throwable cause) {
     super(problem + " " + fix, cause);
     this.problem = problem;
     this.fix = fix;
   }
 
-  /** Explains a worker's refusal of its queue or pool, which a test may have replaced. */
+  /**
+   * Explains that a worker has refused its configuration, such as a mocked queue or a connection
+   * pool that is too small. Both are common in tests that run no jobs, so the fix also says how to
+   * turn the worker off.
+   */
   static SetupException ofWorker(FenceException refusal) {
     return new SetupException(
         "The worker cannot start: " + refusal.getMessage() + ".",

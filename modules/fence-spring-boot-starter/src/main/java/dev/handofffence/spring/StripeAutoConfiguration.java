@@ -46,7 +46,11 @@ class StripeAutoConfiguration {
     return settings.timeout() == null ? account : account.timeout(settings.timeout());
   }
 
-  /** Publishes the customer actions of every account bean, including the application's own. */
+  /**
+   * Publishes an application event when a payment needs the customer to act, for example to
+   * authenticate. This applies to every {@link StripeAccount} bean, including the application's
+   * own.
+   */
   @Bean
   static BeanPostProcessor fenceStripeCustomerActions(ApplicationEventPublisher events) {
     return new BeanPostProcessor() {

@@ -59,9 +59,10 @@ sealed interface ChangeRequest extends Request {
     }
 
     /**
-     * A capture has succeeded if the PaymentIntent has this job's metadata and no longer awaits a
-     * capture. The metadata alone is not enough, because Stripe does not say whether a failed
-     * capture stores it.
+     * A capture request writes the job's provider key into the PaymentIntent's metadata. It has
+     * succeeded if that key is there and the PaymentIntent no longer awaits a capture. The key
+     * alone is not enough, because Stripe does not say whether a failed capture stores its
+     * metadata.
      */
     @Override
     public boolean caused(Operation operation, UUID providerKey) {

@@ -65,8 +65,9 @@ final class ItemizedReport {
     try (CsvReader<CsvRecord> csv = CsvReader.builder().detectBomHeader(true).ofCsvRecord(file)) {
       Iterator<CsvRecord> rows = csv.iterator();
       var report = new ItemizedReport(rows.hasNext() ? rows.next().getFields() : List.of(), types);
-      // The file counts as the period's report if at least one row is from that period, or if it
-      // has no rows.
+      // Refuse a file whose rows are all from outside the period, because the caller has probably
+      // passed the wrong file or interval. Some such rows are allowed: a debit gets its row days
+      // before it succeeds, so the file may have to begin earlier. An empty file is allowed too.
       boolean isOfPeriod = !rows.hasNext();
       while (rows.hasNext()) {
         CsvRecord row = rows.next();

@@ -61,7 +61,8 @@ record PaymentRequest(PaymentIntentCreateParams params) implements Request {
 
   @Override
   public Optional<Listing> list(StripeClient stripe, RequestOptions options) {
-    // The list is that of the customer's payments. Without a customer, only the search remains.
+    // A lookup lists the customer's payments to find this one. A payment without a customer has no
+    // such list, and is left to search(), whose results can lag behind.
     if (params.getCustomer() == null || params.getCustomer().isEmpty()) {
       return Optional.empty();
     }

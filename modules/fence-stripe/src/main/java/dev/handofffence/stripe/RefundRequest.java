@@ -9,7 +9,10 @@ import com.stripe.param.RefundListParams;
 import java.util.Optional;
 import java.util.UUID;
 
-/** A request that creates a refund. Stripe has no search for refunds. */
+/**
+ * A request that creates a refund. Stripe cannot search refunds by their metadata, so a lookup
+ * without the refund's ID has to {@linkplain #list list} the refunds of the payment.
+ */
 record RefundRequest(RefundCreateParams params) implements Request {
 
   @Override

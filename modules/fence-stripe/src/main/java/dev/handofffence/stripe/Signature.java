@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * replaces the SDK's verifier, which needs the whole body first and makes several copies of it.
  * Here, a missing or outdated header can be refused before the body is read, and the body is
  * verified without copying it.
+ *
+ * @param candidates the header's {@code v1} signatures, of which one must match. While an
+ *     endpoint's secret is being replaced, Stripe sends one for each active secret.
  */
 record Signature(String timestamp, List<String> candidates) {
 

@@ -99,9 +99,9 @@ public sealed interface StripeAccount extends StripeAdapters permits DefaultStri
    * Default: none.
    *
    * <p>The listener is called for Stripe's event, and by every lookup that finds the payment
-   * waiting. It is therefore called within a day even if no event arrives. It can also be called
-   * after the payment has finished. To ask the customer only once, enqueue a job whose key is the
-   * ID of the PaymentIntent.
+   * waiting. A pending job is looked up daily, so the listener is called within a day even if no
+   * event arrives. It can also be called after the payment has finished. To ask the customer only
+   * once, enqueue a job whose key is the ID of the PaymentIntent.
    *
    * @param listener must be thread-safe; if it throws, the event or lookup fails and is repeated
    * @return a copy with this setting

@@ -47,10 +47,11 @@ public sealed interface StripeAdapters permits StripeAccount, DefaultStripeAdapt
    * succeeds or is canceled.
    *
    * @param <P> the payload type
-   * @param params returns a new builder with the amount, currency, customer and payment method. It
-   *     is called twice for each request, and nothing is sent if it returns the same builder
-   *     ({@link Problem#INVALID_REQUEST}). Without a customer, the reconciler has only Stripe's
-   *     search, which can lag by an hour. For manual capture, use {@link #hold}.
+   * @param params returns a new builder with the amount, currency, customer and payment method.
+   *     Concurrent jobs must not share a builder, so the function is called twice for each request,
+   *     and nothing is sent if it returns the same one ({@link Problem#INVALID_REQUEST}). Without a
+   *     customer, the reconciler has only Stripe's search, which can lag by an hour. For manual
+   *     capture, use {@link #hold}.
    * @return the adapter
    */
   <P> ProviderAdapter<P, String> payment(Function<P, PaymentIntentCreateParams.Builder> params);
@@ -85,7 +86,8 @@ public sealed interface StripeAdapters permits StripeAccount, DefaultStripeAdapt
    *
    * @param <P> the payload type
    * @param paymentIntent returns the ID of the PaymentIntent
-   * @param params returns a new builder; the capture must be final
+   * @param params returns a new builder. It must not set {@code final_capture} to false, because
+   *     capturing a hold in several parts is not supported.
    * @return the adapter
    */
   <P> ProviderAdapter<P, String> capture(

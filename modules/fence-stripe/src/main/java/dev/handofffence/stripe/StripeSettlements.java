@@ -35,9 +35,9 @@ import java.util.List;
  *
  * <p>Only the row of a card charge proves a success. Debits and refunds get their rows while they
  * are still pending, and holds on a customer's funds and their cancellations get none
- * (https://docs.stripe.com/reports/balance-transaction-types). Stripe is therefore asked about each
- * other row of a job, and about each job that succeeded in the period and is not listed. Such a job
- * is missing only if Stripe does not confirm it.
+ * (https://docs.stripe.com/reports/balance-transaction-types). {@link #applyReport} therefore asks
+ * Stripe about each other row of a job, and about each job that succeeded in the period and is not
+ * listed. It reports an unlisted job as missing only if Stripe does not confirm its success.
  */
 @Provisional
 public sealed interface StripeSettlements permits DefaultStripeSettlements {
@@ -101,8 +101,9 @@ public sealed interface StripeSettlements permits DefaultStripeSettlements {
    *
    * <p>An unfinished job is normally resolved by its reconciler. This method is mainly for finished
    * jobs whose effect is unknown because the failover may have lost the record of a retry. If the
-   * report does not list such a job as paid, its effect becomes {@code NO}. Holds and cancellations
-   * are left out, because no report lists them.
+   * report does not list such a job as paid, its effect becomes {@code NO}. Jobs that place a hold
+   * on a customer's funds or cancel a PaymentIntent are left out, because they move no money, and
+   * so no report lists them.
    *
    * <p>The file must have a row for every payment and refund that the store records as having
    * succeeded in the period, because a missing row is the only sign that the file is incomplete. A

@@ -13,9 +13,10 @@ import java.util.stream.Stream;
 
 /**
  * The gauges of a process's workers. Health and utilization are those of the worst worker, so that
- * a healthy one hides no other, and stuck attempts are added up. Draining workers are left out of
- * the health. If all are draining, the health is 0 and the draining gauge is 1. The caller
- * synchronizes {@link #add} and {@link #close}.
+ * a healthy one hides no other, and stuck attempts are added up. A draining worker is not healthy
+ * but has not failed either, so it is left out of the health. If all are draining, the health is 0
+ * and the draining gauge is 1, which lets an alert ignore the process. The caller synchronizes
+ * {@link #add} and {@link #close}.
  */
 final class WorkerGauges implements AutoCloseable {
 

@@ -44,7 +44,9 @@ final class DefaultFakeMailServer implements FakeMailServer {
    * What the server does at one step.
    *
    * @param line the reply; empty to disconnect
-   * @param takesMessage applies only at {@link Step#END_OF_DATA}
+   * @param takesMessage whether the server keeps the message, which matters only at {@link
+   *     Step#END_OF_DATA}. It is separate from the reply, so that the server can keep a message and
+   *     then disconnect, as if its reply had been lost.
    */
   record Answer(String line, boolean takesMessage) {
 

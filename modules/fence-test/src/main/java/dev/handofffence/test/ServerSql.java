@@ -91,10 +91,11 @@ final class ServerSql {
   }
 
   /**
-   * Subjects the owner of the application's tables to their policies for all roles. Policies for
-   * named roles are dropped, because they would apply to that owner too, as a member of every
-   * {@linkplain #createStandIn stand-in}. For example, a policy that shows all rows to an
-   * administrator's role would then show them to the test.
+   * Makes row-level security apply to the owner of the application's tables, whom PostgreSQL
+   * normally exempts. Only the policies for {@code PUBLIC} remain. Those for named roles are
+   * dropped, because they would apply to that owner too, as a member of every {@linkplain
+   * #createStandIn stand-in}. For example, a policy that shows all rows to an administrator's role
+   * would then show them to the test.
    *
    * @param template connects as a superuser to a database that the test kit has created
    */

@@ -23,7 +23,10 @@ import java.util.function.Supplier;
  */
 public final class SpringTestDatabase {
 
-  /** The credentials in such a URL take precedence over those in the application's properties. */
+  /**
+   * The properties that are set to the temporary database's URL. That URL contains the user and the
+   * password, which take precedence over any that the application's properties give for it.
+   */
   private static final List<String> URLS =
       List.of(
           "spring.datasource.url",
@@ -45,10 +48,10 @@ public final class SpringTestDatabase {
    * dev.handofffence.Problem#STORE_MISMATCH}, because {@code fence.store-id} names the temporary
    * store.
    *
-   * <p><b>Nothing protects two kinds of databases,</b> so replace their beans in the test. The
-   * queue enqueues jobs in those of a {@code StoreRouting} bean, of which only the one that {@code
-   * fence.local-store} names is compared with the temporary store. And Flyway migrates the database
-   * of a {@code @FlywayDataSource} bean.
+   * <p><b>A test can still write to your real databases through two kinds of beans,</b> so replace
+   * them in the test. With a {@code StoreRouting} bean, the queue enqueues jobs in the databases of
+   * that bean, and the check at startup covers only the one that {@code fence.local-store} names.
+   * With a {@code @FlywayDataSource} bean, Flyway migrates the database of that bean.
    *
    * <p>The database has only the library's schema, and {@code fence.schema.mode} becomes {@code
    * check}. The application applies its own migrations, which must not include the library's. One

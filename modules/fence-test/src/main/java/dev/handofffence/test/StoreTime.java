@@ -119,7 +119,8 @@ final class StoreTime {
   /**
    * Returns a contract's jobs in all scopes, including jobs that the given transaction has not
    * committed yet. Row-level security may hide scopes from that transaction, so this method makes
-   * all scopes visible during the query.
+   * all scopes visible during the query. If the transaction's role may not list the scopes, the
+   * owner lists them on a connection of its own.
    */
   List<JobKey> enqueued(Configuration transaction, WorkContract<?, ?> contract) {
     DSLContext tx = transaction.dsl();
@@ -136,7 +137,10 @@ final class StoreTime {
     }
   }
 
-  /** Returns the jobs whose result was changed or dropped. */
+  /**
+   * Returns the jobs whose result the library could not store as it was returned, for example
+   * because it was too large or read back differently.
+   */
   List<WorkView> jobsWithResultErrors() {
     return owner.transactionResult(tx -> StoreTimeSql.jobsWithResultErrors(tx.dsl())).stream()
         .flatMap(id -> operator().list(WorkFilter.byId(id), 1).stream())

@@ -77,8 +77,10 @@ public interface TestWorker {
   /**
    * Runs due jobs, reconcilers and completion callbacks until none remain.
    *
-   * @throws AssertionError once for each result that was changed or dropped, also if it came from a
-   *     reported outcome. The other methods that run jobs fail in the same way.
+   * @throws AssertionError if the library had to change or drop a job's result in order to record
+   *     its success, for example because the result is too large or reads back differently. This
+   *     includes the results of reported outcomes. Each such result is reported once, by this or
+   *     any other method that runs jobs.
    */
   void runDue();
 
@@ -88,10 +90,10 @@ public interface TestWorker {
    * completion callbacks. Time also passes for each {@link FakeProvider} that an executor has
    * called, so the provider's idempotency keys can expire. Application clocks are unaffected.
    *
-   * <p>A new schedule starts at the real date, and this method moves its calendar on from there. A
-   * schedule that you delete and create again afterward therefore skips the periods that already
-   * have a job. To test a subscription that is canceled and later renewed, give the second schedule
-   * another name.
+   * <p>Each schedule has its own clock, which starts at the real date when the schedule is created,
+   * and which this method advances. If you advance time, delete a schedule and create it again, its
+   * clock is back at the real date, and it skips the periods that already have a job. To test a
+   * subscription that is canceled and later renewed, give the second schedule another name.
    *
    * @param time the amount of time to simulate
    */
@@ -136,8 +138,9 @@ public interface TestWorker {
    *
    * <p>If the job has a reconciler, it must find each effect, report no other operation, and not
    * keep throwing. It must not call the fake, so answer its search from {@link
-   * FakeProvider#effects}. If the job is safe to repeat and becomes pending, its reconciler may
-   * answer {@code unknown()} while the job has no reference.
+   * FakeProvider#effects}. A job that is safe to repeat and normally becomes pending may have a
+   * reconciler that only follows the pending operation by its reference. If a fault leaves the job
+   * without a reference, that reconciler may answer {@code unknown()}.
    *
    * <p>One scenario disables the queue's scope, and enables it again when it ends. If the process
    * is killed in between, the scope stays disabled ({@link Problem#SCOPE_DISABLED}), and you need a

@@ -41,10 +41,12 @@ final class EpochSql {
       SessionSettings.function("pg_postmaster_start_time", SQLDataType.INSTANT);
 
   /**
-   * Lists the live workers of the expected epoch that are connected to this server. A worker shows
-   * that by its session. One behind a pooler has no session of its own, so its heartbeat counts
-   * instead. That heartbeat must be newer than the server's start, because a copy that was just
-   * restored from a snapshot has recent heartbeats too.
+   * Lists the live workers of the expected epoch that are connected to this server. If there are
+   * any, an unforced rotation is refused, because the operator may have chosen the wrong database.
+   * A worker counts as connected while its session holds an advisory lock. One behind a pooler
+   * takes no such lock, so its heartbeat counts instead. That heartbeat must be newer than the
+   * server's start, because a copy that was just restored from a snapshot has recent heartbeats
+   * too.
    */
   static final Statement CONNECTED_WORKERS =
       Statement.ofRows(
@@ -62,10 +64,10 @@ final class EpochSql {
   private EpochSql() {}
 
   /**
-   * Records the rotation as a failover, because the database may have been restored. This also
-   * covers an earlier failover that nobody has recorded yet. {@code LOST_SINCE} is null, so the SQL
-   * function determines since when claims may have been lost, from the heartbeats and claims that
-   * have survived.
+   * Records the rotation as a failover, because the database may have been restored. The SQL
+   * function also stores the server's current identity, so a change of server that nobody has
+   * recorded yet needs no second record. {@code LOST_SINCE} is null, so the function determines
+   * since when claims may have been lost, from the heartbeats and claims that have survived.
    */
   private static Statement recordFailover() {
     return Statement.of(

@@ -27,7 +27,8 @@ final class FlywayDependency {
     }
     load(POSTGRES);
 
-    // Both jars have a file of this name, and a shaded jar keeps only one of them by default.
+    // flyway-core and flyway-database-postgresql each list their plugins in a file of this name. If
+    // an application is shaded into one jar, only one of the two files is kept by default.
     String plugins =
         flyway
             .getClassLoader()

@@ -78,7 +78,9 @@ record MigrationHistorySql(String schema, String table) {
         return Optional.of(candidate);
       }
     }
-    // The first migration is still running, has failed, or has not started.
+    // No table lists the first migration. It may still be running or have failed, so use a history
+    // table in the library's schema if there is one. Otherwise, the default table applies only if
+    // the store has yet to be created.
     return candidates.stream()
         .filter(candidate -> candidate.schema.equals(DEFAULT.schema))
         .findFirst()

@@ -29,6 +29,8 @@ final class OwnerConnection {
           try {
             return action.apply(connection);
           } catch (SQLException e) {
+            // On a Citus data node, the store seems to be missing or inaccessible. In that case,
+            // tell the user to connect to the coordinator instead.
             DataNodeSql.throwIfExplains(connection, e);
             throw isPermissionDenied(e)
                 ? SqlFailure.ofNonOwner(operation, e)

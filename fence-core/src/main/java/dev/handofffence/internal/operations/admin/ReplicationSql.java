@@ -33,9 +33,10 @@ final class ReplicationSql {
       Script.of(PREAMBLE, Statement.of(update(SERVER).set(SERVER.SYNCHRONOUS, ENABLED)));
 
   /**
-   * Turns snapshot detection on or off. Detection takes a missing row in {@code server_start} for a
-   * crash or a restored snapshot. The script therefore inserts that row, so that turning detection
-   * on does not itself look like a failover.
+   * Turns snapshot detection on or off. Detection relies on a row in the unlogged table {@code
+   * server_start}, which PostgreSQL empties when it starts after a crash or from a snapshot. A
+   * missing row counts as a failover, so the script inserts it. Otherwise, turning detection on
+   * could itself look like one.
    */
   static final Script SET_DETECT_SNAPSHOTS =
       Script.of(

@@ -83,8 +83,8 @@ record SchemaInspection(
         .forEach(details::add);
     details.addAll(CatalogSql.values(RoundTrip.query(connection, CatalogSql.DISABLED_PROTECTIONS)));
     // A view without security_invoker bypasses row-level security, and some views do so on purpose.
-    // For a view that a newer release has added, we cannot tell whether it does, so only our own
-    // views are checked then.
+    // If a newer release has added a view, this library cannot know whether it is one of those. In
+    // a newer schema, it therefore checks only the views that it knows.
     CatalogSql.values(RoundTrip.query(connection, CatalogSql.VIEWS_WITHOUT_INVOKER)).stream()
         .filter(view -> !isNewer || tables().anyMatch(table -> table.getName().equals(view)))
         .forEach(view -> details.add(view + ": security_invoker is off"));

@@ -123,8 +123,9 @@ final class ConflictSql {
   }
 
   /**
-   * The history entry gets the lease generation 0. In the history, that number only orders entries
-   * that have the same time.
+   * A history entry needs a lease generation, which is in the job's dispatch row, and a finished
+   * job has no such row. The entry always gets 0 instead. That is harmless, because the history
+   * uses the number only to order entries that have the same time.
    */
   private static Statement delete() {
     CommonTableExpression<?> deleted =

@@ -75,7 +75,10 @@ public final class Previews {
     counts.merge(label, 1L, Long::sum);
   }
 
-  /** Notes that a job would get a success with neither a reference nor a result. */
+  /**
+   * Notes that the command would give a job a success with neither a reference nor a result. The
+   * preview points that out, because the application may be unable to refund such a payment.
+   */
   void addUnidentifiedSuccess() {
     hasUnidentifiedSuccess = true;
   }

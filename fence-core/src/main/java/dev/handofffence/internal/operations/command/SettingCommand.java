@@ -26,8 +26,9 @@ public record SettingCommand(OperatorContext context, Script change) {
 
   /**
    * Binds the command's parameters. The ID of the audit record consists of the command ID and a
-   * hash. The hash covers both the command's name (such as "pause") and its target. One command ID,
-   * such as a ticket number, can therefore pause several targets and later resume them.
+   * hash of the command's kind. For a setting, callers put both the action (such as "pause") and
+   * its target into the kind. One command ID, such as a ticket number, can therefore pause several
+   * targets and later resume them.
    */
   public static Binds bind(Command command, String scope) {
     byte[] actionAndTarget = command.kind().getBytes(StandardCharsets.UTF_8);

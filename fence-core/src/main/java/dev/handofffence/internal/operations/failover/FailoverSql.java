@@ -103,9 +103,10 @@ public final class FailoverSql {
               .or(DISPATCH.FAILOVER_NO.ne(ServerSql.FAILOVER_NO)));
 
   /**
-   * A query for {@link JobPages} that selects the finished jobs whose stored effect is unknown,
-   * unless they are purged. Declaring a failover lossless would change nothing for a finished job
-   * whose effect is known.
+   * A query for {@link JobPages} that selects the finished jobs that must be reviewed when an
+   * operator declares a failover lossless. That can only change an unknown effect, and purged jobs
+   * are left out. {@code IS TRUE} keeps the planner from using {@code work_final_state_idx}, which
+   * has all failed and canceled jobs, instead of {@code work_unknown_effect_idx}.
    */
   static final Statement FINISHED_AND_AMBIGUOUS =
       jobPage(WORK, WORK.EFFECT.eq(inline(Effect.unknown)).and(isTrue(WORK.PAYLOAD.isNotNull())));

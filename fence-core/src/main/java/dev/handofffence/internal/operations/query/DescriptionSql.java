@@ -60,7 +60,8 @@ public final class DescriptionSql {
     StoreCipher cipher = context.cipher();
     Map<UUID, String> descriptions = new HashMap<>();
     List<WorkView> described = jobs.stream().filter(DescriptionSql::mayHaveDescription).toList();
-    // Each job may be in another scope.
+    // Row-level security compares each row with every scope of the query, so a query must not have
+    // too many scopes. Each job may be in a different one, so that limit is applied to the jobs.
     for (List<WorkView> batch :
         OperatorContext.batches(described, OperatorContext.SCOPES_PER_QUERY)) {
       List<Long> scopes = batch.stream().map(job -> ScopeKey.of(job.scope())).distinct().toList();
@@ -76,7 +77,11 @@ public final class DescriptionSql {
     return Map.copyOf(descriptions);
   }
 
-  /** The application may pass its own implementation of the view, which is then looked up. */
+  /**
+   * Whether the job's description must be queried. The library's own {@link WorkSnapshot} knows
+   * whether there is one. The application may also pass its own implementation of {@link WorkView},
+   * which does not say.
+   */
   private static boolean mayHaveDescription(WorkView job) {
     return !(job instanceof WorkSnapshot snapshot) || snapshot.hasDescription();
   }

@@ -227,13 +227,17 @@ final class HistoryExportSql {
         when(isReport, history.REASON).when(history.STEP.eq(inline(2)), ofAttempt);
     Condition hasEvent =
         findsRow(selectOne().from(WORK_EVENT).where(ScopedSql.isJob(WORK_EVENT, SCOPE_KEY, id)));
-    // Most rows are purged jobs without a history. One cheap index lookup skips them.
+    // Keys are kept longer than the rest of a job, so most rows are tombstones. Their history was
+    // purged, and they matter only if an event was recorded afterward. One index lookup in
+    // work_event finds that out, which is cheaper than querying all tables of the history view.
     Condition hasHistory = condition(column(page, WORK_STATE.PURGED)).not().or(hasEvent);
 
-    // Find the audit record of an entry that a command has added. It is written right after the
-    // entry, while the job is still locked, so it is the first matching record from that time on.
-    // Here, greatest() always equals performed_at. Like IS TRUE, it keeps the planner from using
-    // the index on that column instead of the one on the job.
+    // If an operator's command has added a history entry, the login and the arguments are in the
+    // command's audit record. That record is written right after the entry, while the job is still
+    // locked, so it is the first matching one from that time on. The planner must find it with the
+    // index on work_id. IS TRUE therefore hides the conditions on scope_key and performed_at from
+    // the other indexes, and greatest(), which always equals performed_at here, does the same for
+    // the ordering.
     var command = OPERATOR_COMMAND;
     Table<?> record =
         select(command.LOGIN, command.ARGUMENTS)

@@ -42,8 +42,10 @@ public record StoredContent(
   }
 
   /**
-   * Returns the job's result. One that was reported after the job had finished counts only while
-   * the effect is yes. Reading the effect is costly, so that is done only for such a result.
+   * Returns the job's result. It is normally in the permit of the attempt that succeeded.
+   * Otherwise, it may be in an {@code outcome} row, which remains even if its success is later
+   * disputed or reversed. Such a result therefore counts only while the effect is yes. Reading the
+   * effect is costly, so that is done only in this case.
    */
   private static byte @Nullable [] storedResult(OperatorContext context, WorkView work, Row row) {
     byte[] result = row.get(WorkDetailsSql.RESULT);

@@ -196,8 +196,9 @@ public final class WorkViewSql {
   }
 
   /**
-   * Converts rows that have the {@link #COLUMNS}, in order. If a row's effect may be out of date,
-   * it is derived from the job's facts instead.
+   * Converts rows that have the {@link #COLUMNS}, in order. A row has the effect that was stored at
+   * the job's last change, which a later failover or an unmatched fact can make outdated. If that
+   * may have happened, the effect is derived again.
    */
   public static List<WorkView> views(OperatorContext context, List<Row> rows) {
     Map<UUID, Answer> answers = context.answers(rows);
