@@ -62,7 +62,8 @@ public interface HandoffFence {
    * @param <X> the checked exception that the callback may throw
    * @param transaction an open READ COMMITTED transaction with autocommit disabled
    * @param authorizeAndRecordHandoff called at most once, with the same transaction and token; must
-   *     return true only after checking authorization and recording the handoff in your own tables
+   *     return true only after checking authorization and making any writes of your own that belong
+   *     to the handoff, such as a change of an order's status
    * @param cancellation a token that aborts lock waits and running statements
    * @return a success with the callback's decision, or a failure that names the first check that
    *     failed (protocol section 6)
@@ -98,7 +99,8 @@ public interface HandoffFence {
    * @param <X> the checked exception that the callback may throw
    * @param transaction an open READ COMMITTED transaction with autocommit disabled
    * @param authorizeAndRecordHandoff called at most once, with the same transaction and token; must
-   *     return true only after checking authorization and recording the handoff in your own tables
+   *     return true only after checking authorization and making any writes of your own that belong
+   *     to the handoff, such as a change of an order's status
    * @param cancellation a token that aborts lock waits and running statements
    * @return a success with the callback's decision, or a failure that names the first check that
    *     failed (protocol section 6)

@@ -72,7 +72,9 @@ public final class FlowWaits {
 
   private record Failure(long contractKey, long at) {}
 
-  /** The partitions in which a lease has ended since the last {@link #refresh}. */
+  /**
+   * The partitions under flow control in which a lease has ended since the last {@link #refresh}.
+   */
   private final Set<Partition> released = ConcurrentHashMap.newKeySet();
 
   private final Map<Key, Long> waitUntil = new HashMap<>();
