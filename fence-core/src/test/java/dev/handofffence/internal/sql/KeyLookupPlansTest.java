@@ -59,12 +59,14 @@ class KeyLookupPlansTest {
 
     Map<String, PlanRecorder.Plan> plans = recorder.drain();
     assertThat(plans).containsKeys("FindJobSql.FIND", "NotInsertedSql.QUERY");
-    assertThat(plans.keySet())
-        .filteredOn(name -> plans.get(name).buffers() > MAX_BUFFERS_PER_SCAN)
-        .isEmpty();
+    assertThat(plans)
+        .allSatisfy(
+            (name, plan) ->
+                assertThat(plan.buffers()).as(name).isLessThanOrEqualTo(MAX_BUFFERS_PER_SCAN));
     // A sort that is disabled but unavoidable costs ten billion, which would cause JIT compilation.
-    assertThat(plans.get("FindJobSql.FIND").text()).doesNotContainPattern("cost=\\d{11}");
-    assertThat(plans.get("NotInsertedSql.QUERY").text()).doesNotContainPattern("cost=\\d{11}");
+    assertThat(plans)
+        .extractingByKeys("FindJobSql.FIND", "NotInsertedSql.QUERY")
+        .allSatisfy(plan -> assertThat(plan.text()).doesNotContainPattern("cost=\\d{11}"));
   }
 
   /** Makes every call that finds a job by its key, outside and inside a transaction. */
