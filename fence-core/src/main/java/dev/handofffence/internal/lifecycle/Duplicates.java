@@ -44,7 +44,11 @@ record Duplicates(Ledger ledger) {
     List<Operation> named = only(operations, each -> each.reference() != null);
     List<Operation> unnamed =
         only(operations, each -> each.reference() == null && each.isOfAttempt());
-    return allRequestsAre(ProviderSafety.PROVIDER_KEYED)
+    // Only the attempts that have reported these operations matter. Suppose that a call to the
+    // former bank was ruled out, and two attempts then report "paid" from the new one. Their key
+    // has still made only one payment.
+    List<Request> attempts = operations.stream().flatMap(each -> each.attempts().stream()).toList();
+    return allAre(ProviderSafety.PROVIDER_KEYED, attempts)
         ? countWithAKey(named, unnamed)
         : countWithoutAKey(named, unnamed);
   }
@@ -81,7 +85,10 @@ record Duplicates(Ledger ledger) {
    * from different bank accounts have paid twice, although they had the same key.
    */
   boolean allRequestsAre(ProviderSafety safety) {
-    List<Request> all = requests();
+    return allAre(safety, requests());
+  }
+
+  private static boolean allAre(ProviderSafety safety, List<Request> all) {
     return all.stream()
         .map(Request::declared)
         .allMatch(each -> each.safety() == safety && each.reaches(all.get(0).declared()));
