@@ -38,16 +38,18 @@ record Duplicates(Ledger ledger) {
    * cannot be duplicated: an address that was set twice is simply set.
    */
   private int count(List<Operation> operations) {
-    if (!requests().isEmpty() && allRequestsAre(ProviderSafety.IDEMPOTENT)) {
+    // Only the attempts that have reported these operations matter. Suppose that a call to the
+    // former bank was ruled out, and two attempts then report "paid" from the new one. Their key
+    // has still made only one payment.
+    List<Request> attempts = operations.stream().flatMap(each -> each.attempts().stream()).toList();
+    // An operation that only a webhook has reported can come from any request.
+    List<Request> origins = any(operations, each -> !each.isOfAttempt()) ? requests() : attempts;
+    if (!origins.isEmpty() && allAre(ProviderSafety.IDEMPOTENT, origins)) {
       return 0;
     }
     List<Operation> named = only(operations, each -> each.reference() != null);
     List<Operation> unnamed =
         only(operations, each -> each.reference() == null && each.isOfAttempt());
-    // Only the attempts that have reported these operations matter. Suppose that a call to the
-    // former bank was ruled out, and two attempts then report "paid" from the new one. Their key
-    // has still made only one payment.
-    List<Request> attempts = operations.stream().flatMap(each -> each.attempts().stream()).toList();
     return allAre(ProviderSafety.PROVIDER_KEYED, attempts)
         ? countWithAKey(named, unnamed)
         : countWithoutAKey(named, unnamed);
