@@ -7,10 +7,10 @@ import java.util.List;
  * section 5). A rejection only contradicts a success, but a reversal explains it: the money was
  * paid, and has come back.
  *
- * @param hasSingleOrigin whether at least one request can have created the operation, and all such
- *     requests together can have created no second one. That is so if there was only one call, or
- *     if all calls had the same live key. A loss counts as one call here, although it can stand for
- *     several attempts.
+ * @param hasSingleOrigin whether a request that can have created the operation began before it was
+ *     first reported, and all such requests together can have created no second one. That is so if
+ *     there was only one call, or if all calls had the same live key. A loss counts as one call
+ *     here, although it can stand for several attempts.
  */
 public record Reversal(Fact report, boolean hasSingleOrigin) {
 
