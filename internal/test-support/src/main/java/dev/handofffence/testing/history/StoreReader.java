@@ -98,7 +98,8 @@ final class StoreReader {
    *
    * <p>A permit adds 1 to a running total when it is granted. For a concurrency limit, the permit
    * subtracts 1 when it is settled. For a rate limit, it subtracts 1 once the limit's period has
-   * passed since the grant.
+   * passed since the grant. The permit of a job whose payload the worker could not read, as during
+   * a deployment, does not count toward a rate (protocol section 4).
    */
   private static final String USAGE =
       """
@@ -113,7 +114,8 @@ final class StoreReader {
                           ('rate', false, d.rate, p.granted_at + d.period), ('rate', true, d.scope_rate, p.granted_at + d.scope_period))
               l (kind, per_scope, allowed, until),
           LATERAL (VALUES (p.granted_at, 1), (l.until, -1)) e (at, step)
-          WHERE l.allowed > 0 AND p.lease_owner IS NOT NULL) usage
+          WHERE l.allowed > 0 AND p.lease_owner IS NOT NULL
+            AND (l.kind = 'rate' AND p.code IN ('payload_undecodable', 'payload_hash_mismatch')) IS NOT TRUE) usage
       WHERE step = 1
       """;
 

@@ -204,6 +204,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
     boolean wasClaimedAgain =
         evidence.generation() > 0
             && all(Permit.class)
+                .filter(next -> next.worker() != null) // the permit of a loss is no claim
                 .anyMatch(
                     next ->
                         next.generation() > evidence.generation()

@@ -484,6 +484,19 @@ class RuleTest {
   }
 
   @Test
+  void successAfterALoss_isNoConflict_unlessAWorkerHasClaimedTheJobAgain() {
+    Fact success = new Fact.Evidence(at(90), "applied", 1, "ch_1");
+    Fact loss = new Fact.Permit(at(70), 2, 0, 1, /* worker= */ null, "unknown", at(70));
+    Fact claim = permit(2, 2, "unknown", 70, 80);
+    String safety = "reconcile_before_retry";
+
+    assertThat(violates(Rule.CONTRADICTION_IS_A_CONFLICT, ambiguous(safety).and(loss, success)))
+        .isFalse();
+    assertThat(violates(Rule.CONTRADICTION_IS_A_CONFLICT, ambiguous(safety).and(claim, success)))
+        .isTrue();
+  }
+
+  @Test
   void jobOfAReplayPeriod_mayAwaitItsReview() {
     HistoryBuilder job = ready("manual_resolution").and(new Fact.Failover(at(-7_200_000), null));
 
