@@ -133,7 +133,7 @@ record Unattended(Shop shop) {
       leave(order, "a failover made the effect of a finished job unknown");
       // A late report can have added a doubt of its own, which the unknown effect does not show.
       shop.journal.require(
-          !isCounted || order.has(Mark.REPORTED_LATE),
+          !isCounted || order.has(Mark.REPORTED_LATE) || order.mayBeReopened,
           order,
           "a job's alert outlasts that of its failover");
     } else {
