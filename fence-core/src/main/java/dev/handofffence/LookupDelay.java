@@ -16,9 +16,10 @@ import java.util.Optional;
 public sealed interface LookupDelay permits DeclaredLookupDelay {
 
   /**
-   * Declares a bound. After a failover that may have lost the record of a request, {@link
-   * Evidence#notFound} lets the job continue once this bound has passed. If that request takes
-   * longer to become visible, its effect can therefore happen twice.
+   * Declares a bound. Once it has passed, a rejection that a lookup finds can fail a job whose
+   * request got no answer. After a failover that may have lost the record of a request, {@link
+   * Evidence#notFound} then lets the job continue. If a request takes longer to become visible, its
+   * effect can therefore be misreported or happen twice.
    *
    * @param bound 100 ms to 30 days. Add the provider's longest processing time, the lag of its
    *     search and two minutes in which the kernel may still retransmit the request. Omit those two

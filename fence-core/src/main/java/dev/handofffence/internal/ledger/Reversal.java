@@ -59,8 +59,8 @@ public record Reversal(Fact report, boolean hasSingleOrigin) {
    * must have made A, so its success is void.
    *
    * <p>If that request is a loss, this is a guess, because the lost attempts may have paid twice.
-   * The reversal does not {@linkplain #closes close} that loss, so the effect stays unknown until a
-   * lookup has ruled out the lost attempts.
+   * The reversal does not {@linkplain #closes close} that loss, so the effect stays unknown until
+   * other evidence does.
    */
   private boolean mustBeSameOperation(Fact success, List<Request> origins) {
     return success.reference() == null
