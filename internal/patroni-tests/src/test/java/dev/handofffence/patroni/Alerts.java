@@ -46,6 +46,17 @@ final class Alerts {
     scrape();
   }
 
+  /** Waits until a new scrape finds the worker healthy. */
+  void awaitHealthyWorker() {
+    int earlier = scrapes.size();
+    Programs.await(
+        "a healthy worker",
+        () ->
+            scrapes.stream()
+                .skip(earlier)
+                .anyMatch(values -> "1.0".equals(values.get("fence_worker_healthy"))));
+  }
+
   /** Returns the alerts that page at any time, if the last values persist for 15 minutes. */
   Set<String> pages(Programs programs) throws IOException {
     StringBuilder series = new StringBuilder();

@@ -75,6 +75,8 @@ abstract class Events {
   void failOverAndBack() throws IOException {
     cluster.killPrimary();
     cluster.awaitHealthy();
+    // If no scrape sees the recovery, the two outages look like one of over a minute, which pages.
+    shop.alerts.awaitHealthyWorker();
     cluster.killPrimary();
   }
 

@@ -59,12 +59,12 @@ final class Shop implements AutoCloseable {
       List<FailoverView> failovers) {}
 
   final Provider provider = new Provider();
+  final Alerts alerts = new Alerts();
   final WorkOperator operator;
   private final String event;
   private final Programs programs;
   private final DSLContext db;
   private final WorkQueue queue;
-  private final Alerts alerts = new Alerts();
   private final ScheduledExecutorService timer = Executors.newScheduledThreadPool(4);
   private final List<AutoCloseable> resources = new ArrayList<>();
   private final AtomicInteger accepted = new AtomicInteger();
