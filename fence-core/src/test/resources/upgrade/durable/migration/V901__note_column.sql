@@ -1,4 +1,4 @@
--- The next release's migration. It follows the rules in docs/internals/architecture.md.
+-- The next release's migration. It follows the rules in docs/internals/migrations.md.
 DO $$ BEGIN PERFORM durable.begin_migration('{durable.work, durable.dispatch}'); END $$;
 SET LOCAL citus.enable_ddl_propagation = off;
 

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 
 /**
- * One script of each kind that "Rules for migration authors" in docs/internals/architecture.md
+ * One script of each kind that "Rules for migration authors" in docs/internals/migrations.md
  * prescribes. These files test the tools that migrate, whereas {@link NextSchema} tests the code
  * that runs afterward.
  */

@@ -7,7 +7,7 @@ import javax.sql.DataSource;
 
 /**
  * The migrations of an imaginary next release, in order. There is one for each kind of change that
- * "Rules for migration authors" in docs/internals/architecture.md allows. None of them grants a
+ * "Rules for migration authors" in docs/internals/migrations.md allows. None of them grants a
  * privilege.
  */
 public enum NextSchema {
