@@ -43,4 +43,7 @@
   <changeSet id="V13" author="handoff-fence" dbms="postgresql">
     <sqlFile path="durable/migration/V13__ordering.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
   </changeSet>
+  <changeSet id="V23" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V23__requested_runs.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  </changeSet>
 </databaseChangeLog>

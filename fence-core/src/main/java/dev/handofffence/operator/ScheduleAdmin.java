@@ -3,6 +3,8 @@ package dev.handofffence.operator;
 import dev.handofffence.Problem;
 import dev.handofffence.Provisional;
 import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lists, runs, pauses and deletes schedules. A <em>run</em> is one occurrence of a schedule, for
@@ -13,14 +15,42 @@ import java.util.List;
 public interface ScheduleAdmin {
 
   /**
-   * Lists schedules in the order of their next run, so that overdue schedules come first. Schedules
-   * of disabled scopes are omitted.
+   * Lists schedules in the order of their next run, so that overdue schedules come first. Only a
+   * schedule with exactly the searched name precedes them. Schedules of disabled scopes are
+   * omitted.
    *
-   * @param search a scope, a contract name or a prefix of the schedule name; empty for all
+   * @param search a scope, a contract name or a part of the schedule name; empty for all
    * @param limit the maximum number of results, from 1 to 1,000
    * @return the schedules
    */
   List<ScheduleView> list(String search, int limit);
+
+  /**
+   * Like {@link #list(String, int)}, with more conditions and in pages.
+   *
+   * @param search a scope, a contract name or a part of the schedule name; empty for all
+   * @param labelValue also finds the schedules whose last job has a label with this value; null for
+   *     none. Labels are application data.
+   * @param status the status that the schedules must have; null for any
+   * @param offset the number of matches to skip
+   * @param limit the maximum number of results, from 1 to 1,000
+   * @return the schedules
+   */
+  List<ScheduleView> list(
+      String search,
+      @Nullable String labelValue,
+      ScheduleView.@Nullable Status status,
+      int offset,
+      int limit);
+
+  /**
+   * Finds a schedule.
+   *
+   * @param scope the schedule's scope
+   * @param name the schedule's name
+   * @return the schedule; empty if it does not exist, or its scope is disabled
+   */
+  Optional<ScheduleView> find(String scope, String name);
 
   /** {@return the number of schedules by contract and status} */
   List<ScheduleView.Count> counts();

@@ -43,8 +43,14 @@ public interface ScheduleView {
   /** {@return the current status} */
   Status status();
 
-  /** {@return the next planned time} */
+  /** {@return the next planned time} That run is skipped if the schedule is paused then. */
   Instant nextRunAt();
+
+  /**
+   * {@return when a run was {@linkplain ScheduleAdmin#runNow requested} that no worker has enqueued
+   * yet}
+   */
+  Optional<Instant> runRequestedAt();
 
   /** {@return the planned time of the last job} */
   Optional<Instant> lastRunAt();

@@ -48,6 +48,9 @@ public interface WorkerView {
    */
   List<Integer> sessions();
 
+  /** {@return the names of the contracts that it runs} */
+  List<String> contracts();
+
   /** {@return the worker's state} */
   default State state() {
     if (stoppedAt().isPresent()) {

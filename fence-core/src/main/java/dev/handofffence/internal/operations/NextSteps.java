@@ -47,7 +47,7 @@ final class NextSteps {
     } else if (work.isPurged() || work.state() == WorkState.SUCCEEDED) {
       return null;
     } else if (work.effect() == Effect.YES) {
-      return NextStep.REVIEW_CONFLICT;
+      return operator.conflicts(work).isEmpty() ? null : NextStep.REVIEW_CONFLICT;
     } else if (work.state() == WorkState.CANCELED || work.cancelRequestedAt().isPresent()) {
       return null;
     }

@@ -55,7 +55,7 @@ final class ConflictSql {
   /** The time of the previous page's last conflict. Its job ID, entry and kind break ties. */
   static final Param<Instant> BEFORE = param("before", SQLDataType.INSTANT);
 
-  private static final List<Field<?>> ORDER =
+  static final List<Field<?>> ORDER =
       List.of(
           OPEN_CONFLICT.RECORDED_AT,
           OPEN_CONFLICT.WORK_ID,
@@ -67,7 +67,7 @@ final class ConflictSql {
       newest(DSL.row(ORDER).lt(DSL.row(List.of(BEFORE, ScopedSql.WORK_ID, ENTRY, CONFLICT_KIND))));
 
   /** Makes the scopes of the listed conflicts visible to row-level security. */
-  static final Statement USE_SCOPES = setVisibleScopes();
+  static final Statement USE_SCOPES = setVisibleScopes(PAGE);
 
   /** Reads the conflicts with their jobs and outcomes. Must follow {@link #USE_SCOPES}. */
   static final Statement LIST = conflicts(PAGE);
@@ -90,16 +90,16 @@ final class ConflictSql {
         .asTable("newest");
   }
 
-  private static Statement setVisibleScopes() {
+  static Statement setVisibleScopes(Table<?> page) {
     Field<String> scopes =
-        DSL.arrayAggDistinct(column(PAGE, CONFLICT.SCOPE_KEY)).cast(SQLDataType.VARCHAR);
+        DSL.arrayAggDistinct(column(page, CONFLICT.SCOPE_KEY)).cast(SQLDataType.VARCHAR);
     return Statement.of(
         select(SessionSettings.setLocally(StoreSql.SCOPES, coalesce(scopes, inline(""))))
             .select(PlannerSql.USE_INDEXES)
-            .from(PAGE));
+            .from(page));
   }
 
-  private static Statement conflicts(Table<?> page) {
+  static Statement conflicts(Table<?> page) {
     Field<Long> scopeKey = column(page, CONFLICT.SCOPE_KEY);
     Field<UUID> workId = column(page, CONFLICT.WORK_ID);
     Field<Integer> entry = column(page, CONFLICT.ENTRY);

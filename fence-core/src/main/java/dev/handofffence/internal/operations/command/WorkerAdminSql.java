@@ -97,6 +97,7 @@ final class WorkerAdminSql {
         worker.getHeartbeatInterval(),
         Optional.ofNullable(worker.getDrainRequestedAt()),
         Optional.ofNullable(worker.getStoppedAt()),
-        sessions);
+        sessions,
+        List.of(worker.getContracts()));
   }
 }

@@ -5,7 +5,6 @@ import static dev.handofffence.generated.Tables.LIVE_WORKER;
 import static dev.handofffence.generated.Tables.SCHEDULE;
 import static dev.handofffence.generated.Tables.SCOPE;
 import static dev.handofffence.internal.store.ScopedSql.ROW_COUNT;
-import static dev.handofffence.internal.store.ScopedSql.ROW_LIMIT;
 import static dev.handofffence.internal.store.ScopedSql.SCOPE_ID;
 import static dev.handofffence.internal.store.ScopedSql.SCOPE_KEY;
 import static org.jooq.impl.DSL.condition;
@@ -41,11 +40,11 @@ import org.jooq.impl.SQLDataType;
  */
 final class ScheduleAdminSql {
 
-  /** The schedule name in a command, or the search text in {@link #LIST}. */
+  /** The schedule name in a command, or the search text in {@link ScheduleSearchSql}. */
   static final Param<String> NAME = param("name", SQLDataType.CLOB);
 
   private static final Condition IS_TARGET = ScheduleSql.hasName(SCOPE_KEY, NAME);
-  private static final Field<String> STATUS =
+  static final Field<String> STATUS =
       when(ALL_SCHEDULES.PAUSED.isTrue(), inline("PAUSED"))
           .when(ALL_SCHEDULES.ERROR.isNotNull(), inline("FAILING"))
           .when(ALL_SCHEDULES.OVERDUE.isTrue(), inline("OVERDUE"))
@@ -54,18 +53,6 @@ final class ScheduleAdminSql {
   private static final Field<Long> SKIPPED =
       sum(ALL_SCHEDULES.SKIPPED_RUNS).cast(SQLDataType.BIGINT).as("skipped");
 
-  private static final Condition MATCHES_SEARCH =
-      NAME.in(ALL_SCHEDULES.SCOPE_ID, ALL_SCHEDULES.CONTRACT_NAME)
-          .or(condition("pg_catalog.starts_with({0}, {1})", ALL_SCHEDULES.NAME, NAME));
-
-  static final Statement LIST =
-      Statement.ofRows(
-          select(ALL_SCHEDULES.fields())
-              .select(STATUS)
-              .from(ALL_SCHEDULES)
-              .where(MATCHES_SEARCH)
-              .orderBy(ALL_SCHEDULES.NEXT_AT, ALL_SCHEDULES.SCOPE_ID, ALL_SCHEDULES.NAME)
-              .limit(ROW_LIMIT));
   static final Statement COUNTS =
       Statement.ofRows(
           select(ALL_SCHEDULES.CONTRACT_NAME, STATUS, ROW_COUNT, SKIPPED)
@@ -161,6 +148,7 @@ final class ScheduleAdminSql {
         row.get(ALL_SCHEDULES.DECLARED),
         ScheduleView.Status.valueOf(row.get(STATUS)),
         row.get(ALL_SCHEDULES.NEXT_AT),
+        Optional.ofNullable(row.get(ALL_SCHEDULES.RUN_REQUESTED_AT)),
         Optional.ofNullable(row.get(ALL_SCHEDULES.LAST_RUN_AT)),
         Optional.ofNullable(row.get(ALL_SCHEDULES.LAST_WORK_ID)),
         row.get(ALL_SCHEDULES.SKIPPED_RUNS),

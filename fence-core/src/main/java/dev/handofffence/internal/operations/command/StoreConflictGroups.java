@@ -1,0 +1,76 @@
+package dev.handofffence.internal.operations.command;
+
+import static dev.handofffence.generated.Tables.OPEN_CONFLICT;
+
+import dev.handofffence.internal.jobs.MatchSql;
+import dev.handofffence.internal.operations.query.OperatorContext;
+import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.store.ScopedSql;
+import dev.handofffence.internal.validation.Arguments;
+import dev.handofffence.operator.ConflictGroups;
+import dev.handofffence.operator.ForeignOperation;
+import dev.handofffence.operator.WorkConflict;
+import dev.handofffence.operator.WorkView;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Function;
+
+/**
+ * The implementation of {@link ConflictGroups}.
+ *
+ * @param operations converts a row of the view {@code open_foreign_operation}
+ */
+public record StoreConflictGroups(
+    OperatorContext context, Function<Row, ForeignOperation> operations) implements ConflictGroups {
+
+  @Override
+  public List<Group> list() {
+    context.verifyStore();
+    return context
+        .query(ScopedSql.USE_SCOPE, ConflictGroupSql.COUNT, allScopes())
+        .map(ConflictGroupSql::group);
+  }
+
+  @Override
+  public List<WorkConflict> conflicts(String group, Instant until, int offset, int limit) {
+    return new StoreConflicts(context)
+        .list(
+            ConflictGroupSql.USE_SCOPES,
+            ConflictGroupSql.CONFLICTS,
+            page(group, until, offset, limit));
+  }
+
+  @Override
+  public List<ForeignOperation> foreignOperations(
+      String group, Instant until, int offset, int limit) {
+    Binds binds = page(group, until, offset, limit);
+    context.verifyStore();
+    return context.query(ScopedSql.USE_SCOPE, ConflictGroupSql.OPERATIONS, binds).stream()
+        .map(operations)
+        .toList();
+  }
+
+  @Override
+  public Set<UUID> jobsInConflict(List<WorkView> jobs) {
+    Binds binds = ConflictGroupSql.JOBS.bind(allScopes(), jobs);
+    return Set.copyOf(
+        context
+            .query(ScopedSql.USE_SCOPE, ConflictGroupSql.JOBS_IN_CONFLICT, binds)
+            .map(row -> row.get(OPEN_CONFLICT.WORK_ID)));
+  }
+
+  private static Binds page(String group, Instant until, int offset, int limit) {
+    return allScopes()
+        .set(ConflictGroupSql.GROUP, group)
+        .set(ConflictGroupSql.UNTIL, Arguments.startTime("until", until))
+        .set(ConflictGroupSql.OFFSET, Arguments.between("offset", offset, 0, Integer.MAX_VALUE))
+        .set(ScopedSql.ROW_LIMIT, Arguments.between("limit", limit, 1, OperatorContext.MAX_ROWS));
+  }
+
+  private static Binds allScopes() {
+    return new Binds().set(ScopedSql.SCOPE_KEY, MatchSql.ALL_SCOPES);
+  }
+}
