@@ -64,13 +64,22 @@ class TimeLimitsTest {
 
   @Test
   void requestsForExclusiveLocks_haveTheSameTimeout() {
-    String pattern = "(?:lock_timeout (?:=|TO)|try_ends := .* interval) '(.+?)'";
+    String pattern = "(?:lock_timeout (?:=|TO)|shortest_try constant interval +:=) '(.+?)'";
     Duration timeout = intervals(function("lock_exclusively"), pattern).get(0);
 
     assertThat(
             List.of(
                 "begin_migration", "guard_store_change", "guard_scope_change", "mark_leased_jobs"))
         .allSatisfy(name -> assertThat(intervals(function(name), pattern)).containsOnly(timeout));
+  }
+
+  @Test
+  void requestsForExclusiveLocks_growToTheSameLimit() {
+    String pattern = "max_lock_wait', true\\), ''\\), '(.+?)'";
+
+    assertThat(intervals(function("begin_migration"), pattern))
+        .hasSize(1)
+        .isEqualTo(intervals(function("lock_exclusively"), pattern));
   }
 
   @Test
