@@ -43,7 +43,13 @@
   <changeSet id="V13" author="handoff-fence" dbms="postgresql">
     <sqlFile path="durable/migration/V13__ordering.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
   </changeSet>
+  <changeSet id="V14" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V14__lock_waits.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  </changeSet>
   <changeSet id="V23" author="handoff-fence" dbms="postgresql">
     <sqlFile path="durable/migration/V23__requested_runs.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  </changeSet>
+  <changeSet id="V29" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V29__schema_version_2.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
   </changeSet>
 </databaseChangeLog>
