@@ -35,13 +35,10 @@ package dev.handofffence;
  * dropped until you add the annotation of the same name from {@code
  * tools.jackson.databind.annotation}.
  *
- * <p><b>Two differences cannot be detected, and can silently change a queued payload:</b>
- *
- * <ul>
- *   <li>A Jackson module, such as Kotlin's, is missing or behaves differently in the other version.
- *   <li>An annotation's jar is missing, which hides the annotation. Keep Jackson 2 on the class
- *       path while any payload class uses its annotations.
- * </ul>
+ * <p>A missing module or annotation jar can also change how a payload is read. A job then waits,
+ * because a worker encodes each JSON payload again and compares it with the stored one. That cannot
+ * reveal a module that reads and writes the same text with another meaning. Custom codecs are not
+ * checked in this way.
  *
  * @param <T> the value type
  */

@@ -8,6 +8,9 @@ import java.lang.reflect.Member;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +24,20 @@ interface JsonCodec<T> extends PayloadCodec<T> {
    * same payloads. This is Jackson 2's default; Jackson 3 defaults to 500.
    */
   int MAX_DEPTH = 1000;
+
+  /** The member that {@link #encodeWithClasses} adds. It is random, so that no payload has it. */
+  String CLASS_PROPERTY = UUID.randomUUID().toString();
+
+  /**
+   * What a class declares about the properties that it does not write back as they were stored.
+   *
+   * @param unchecked the names that it ignores explicitly, and those of properties that it only
+   *     reads or only writes, such as a getter that computes its value
+   * @param aliases maps each alias to the name of its property
+   */
+  record PropertyRules(Set<String> unchecked, Map<String, String> aliases) {
+    static final PropertyRules NONE = new PropertyRules(Set.of(), Map.of());
+  }
 
   @Override
   default String format() {
@@ -36,6 +53,23 @@ interface JsonCodec<T> extends PayloadCodec<T> {
 
   /** Returns the fields and getters from which the named properties of a class are written. */
   List<Member> accessors(Class<?> bean);
+
+  /**
+   * Returns the rules of a class. {@code ignoreUnknown} is not among them, because it would also
+   * cover a field that nobody had thought of when the class was written.
+   */
+  PropertyRules rules(Class<?> bean);
+
+  /**
+   * Like {@link #encode}, but gives each JSON object a {@link #CLASS_PROPERTY} with the name of the
+   * class that has written it. A JSON tree counts as a {@code Map}.
+   *
+   * @param classes receives each of these classes
+   */
+  byte[] encodeWithClasses(T value, Consumer<Class<?>> classes) throws Exception;
+
+  /** Parses JSON into maps, lists and scalars, without rounding any number. */
+  @Nullable Object tree(byte[] bytes) throws Exception;
 
   /** Returns the Maven coordinates of the Kotlin module for this version of Jackson. */
   String kotlinModule();

@@ -123,7 +123,7 @@ record CompletionEvent(
                 () ->
                     WorkReader.payload(
                         contract, row.version(), row.payloadFormat(), values.openPayload()),
-                () -> WorkReader.result(contract, row.resultFormat(), values));
+                () -> WorkReader.result(contract, row.version(), row.resultFormat(), values));
           }
         };
     return new CompletionEvent(

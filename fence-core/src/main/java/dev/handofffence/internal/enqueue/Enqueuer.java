@@ -16,7 +16,9 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,9 +56,14 @@ public final class Enqueuer {
             transaction, () -> sendAll(transaction, EnqueueSql.CALLER_TRANSACTION, jobs));
   }
 
-  /** Enqueues a request that is already {@linkplain #encode encoded}. */
+  /**
+   * Enqueues a request that is already {@linkplain #encode encoded}. No codec is called, so the
+   * request is a duplicate only if it has the existing job's fingerprint.
+   */
   public EnqueueResult enqueue(Connection transaction, NewWork job) throws SQLException {
-    return sendAll(transaction, EnqueueSql.CALLER_TRANSACTION, List.of(job)).get(0);
+    List<NewWork> jobs = List.of(job);
+    EnqueueCall call = new EnqueueCall(store, EnqueueSql.CALLER_TRANSACTION, jobs);
+    return inOrder(jobs, call.comparingOnlyFingerprints().run(transaction)).get(0);
   }
 
   /**
@@ -78,12 +85,16 @@ public final class Enqueuer {
     return encoder.encode(scope, List.of(request)).get(0);
   }
 
+  private List<EnqueueResult> sendAll(Connection transaction, EnqueueSql sql, List<NewWork> jobs)
+      throws SQLException {
+    return inOrder(jobs, new EnqueueCall(store, sql, jobs).run(transaction));
+  }
+
   /**
    * Returns the results in request order. Throws for the first request that could not be enqueued.
    */
-  private List<EnqueueResult> sendAll(Connection transaction, EnqueueSql sql, List<NewWork> jobs)
-      throws SQLException {
-    var results = new EnqueueCall(store, sql, jobs).run(transaction);
+  private List<EnqueueResult> inOrder(
+      List<NewWork> jobs, Map<UUID, OperationResult<Enqueued>> results) {
     List<EnqueueResult> enqueued = new ArrayList<>(jobs.size());
     for (NewWork job : jobs) {
       OperationResult<Enqueued> result = Objects.requireNonNull(results.get(job.id()));

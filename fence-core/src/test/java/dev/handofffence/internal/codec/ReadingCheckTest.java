@@ -1,0 +1,249 @@
+package dev.handofffence.internal.codec;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
+
+import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonIgnore;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import dev.handofffence.FenceException;
+import dev.handofffence.fixture.Payloads;
+import dev.handofffence.internal.codec.JsonCodecTest.Jackson;
+import java.math.BigDecimal;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Tests which stored payloads a worker may act on after their class has changed. */
+@ParameterizedClass
+@EnumSource
+class ReadingCheckTest {
+
+  record Plain(long cents) {}
+
+  record Renamed(long cents, Optional<Long> rebate) {}
+
+  record Aliased(long cents, @JsonAlias("discount") Optional<Long> rebate) {}
+
+  record AliasedLines(@JsonAlias("lines") List<Plain> items) {}
+
+  @JsonIgnoreProperties("note")
+  record WithoutNote(long cents) {}
+
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  record Tolerant(long cents) {}
+
+  record Order(List<Plain> lines) {}
+
+  record Basket(Set<WithoutNote> lines) {}
+
+  @JsonIgnoreProperties("article")
+  record Anonymous(long cents) {}
+
+  record AnonymousBasket(Set<Anonymous> lines) {}
+
+  record ByCustomer(Map<String, Plain> charges) {}
+
+  record TwoClasses(WithoutNote gift, Plain charge) {}
+
+  record Decimal(BigDecimal cents) {}
+
+  record Rounded(double cents) {}
+
+  record Tags(Set<String> tags) {}
+
+  record Normalized(String currency) {
+    Normalized {
+      currency = currency.toUpperCase(Locale.ROOT);
+    }
+  }
+
+  /** Its getter has another value in each call, as one that reads the clock does. */
+  public record Aging(long cents) {
+    private static final AtomicLong CLOCK = new AtomicLong();
+
+    public long getAge() {
+      return CLOCK.incrementAndGet();
+    }
+  }
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, defaultImpl = Card.class)
+  @JsonSubTypes(@JsonSubTypes.Type(value = Card.class, name = "card"))
+  interface Method {}
+
+  @JsonIgnoreProperties("brand")
+  record Card(long cents) implements Method {}
+
+  record Wallet(List<Method> methods) {}
+
+  public static final class Flat {
+    @JsonUnwrapped public Payloads.RenamedBean price;
+  }
+
+  public static final class Hidden {
+    public long cents;
+    @JsonIgnore public @Nullable String note;
+  }
+
+  public static final class Defaulted {
+    public long cents;
+    public @Nullable String currency = "EUR";
+  }
+
+  public static final class Random {
+    public long cents;
+    public @Nullable UUID requestId = UUID.randomUUID();
+  }
+
+  /** Converts the stored property of an earlier release in a setter. */
+  public static final class Migrating {
+    public @Nullable Long cents;
+
+    public void setEuros(long euros) {
+      cents = euros * 100;
+    }
+  }
+
+  private final Jackson jackson;
+
+  ReadingCheckTest(Jackson jackson) {
+    this.jackson = jackson;
+  }
+
+  static Stream<Arguments> misread() {
+    String discounted = "{'cents':100,'discount':25}";
+    String dropped = " is stored, but this release would drop it";
+    String changed = " would be read with another value";
+    return Stream.of(
+        arguments(Plain.class, discounted, "Plain.discount" + dropped),
+        arguments(Renamed.class, discounted, "Renamed.discount" + dropped),
+        arguments(Tolerant.class, discounted, "Tolerant.discount" + dropped),
+        arguments(Hidden.class, discounted, "Hidden.discount" + dropped),
+        arguments(Plain.class, "{'cents':1,'dryRun':false}", "Plain.dryRun" + dropped),
+        arguments(Flat.class, "{'amount':100,'discount':25}", "Flat.discount" + dropped),
+        arguments(Order.class, "{'lines':[{'cents':100}," + discounted + "]}", ".lines[].discount"),
+        arguments(AliasedLines.class, "{'lines':[" + discounted + "]}", ".lines[].discount"),
+        arguments(
+            ByCustomer.class, "{'charges':{'secret':" + discounted + "}}", ".charges[].discount"),
+        arguments(
+            TwoClasses.class,
+            "{'charge':{'cents':1,'note':'secret'},'gift':{'cents':1,'note':'secret'}}",
+            "TwoClasses.charge.note"),
+        arguments(Wallet.class, "{'methods':[{'@type':'debit','cents':1}]}", "@type" + changed),
+        arguments(Rounded.class, "{'cents':12345678901234567.89}", "Rounded.cents" + changed),
+        arguments(Tags.class, "{'tags':['secret','secret']}", "Tags.tags" + changed),
+        arguments(Normalized.class, "{'currency':'secret'}", "Normalized.currency" + changed),
+        arguments(Random.class, "{'cents':1}", "Random.requestId is not stored"));
+  }
+
+  @ParameterizedTest
+  @MethodSource("misread")
+  void payloadThatWouldBeReadDifferently_isRefusedWithItsField(
+      Class<?> type, String stored, String message) {
+    assertThatThrownBy(() -> codec(type).decodeExactly(bytes(stored)))
+        .isInstanceOf(FenceException.class)
+        .hasMessageContainingAll("DUR109", message)
+        .hasMessageNotContaining("secret");
+    assertThat(codec(type).decode(bytes(stored))).as("for display").isNotNull();
+  }
+
+  static Stream<Arguments> compatible() {
+    return Stream.of(
+        arguments(Renamed.class, "{'cents':100}"),
+        arguments(Plain.class, "{'cents':100,'note':null}"),
+        arguments(Aliased.class, "{'cents':100,'discount':25}"),
+        arguments(AliasedLines.class, "{'lines':[{'cents':1}]}"),
+        arguments(Payloads.EvolvedBean.class, "{'cents':100}"),
+        arguments(WithoutNote.class, "{'cents':100,'note':'gift'}"),
+        arguments(Hidden.class, "{'cents':100,'note':'gift'}"),
+        arguments(Basket.class, "{'lines':[{'cents':1,'note':'a'},{'cents':2,'note':'b'}]}"),
+        arguments(
+            AnonymousBasket.class,
+            "{'lines':[{'article':'a','cents':2},{'article':'b','cents':1}]}"),
+        arguments(Wallet.class, "{'methods':[{'@type':'card','brand':'visa','cents':1}]}"),
+        arguments(Decimal.class, "{'cents':100}"),
+        arguments(Rounded.class, "{'cents':19.90}"),
+        arguments(Aging.class, "{'age':0,'cents':100}"),
+        arguments(Defaulted.class, "{'cents':100}"),
+        arguments(Migrating.class, "{'euros':1}"));
+  }
+
+  @ParameterizedTest
+  @MethodSource("compatible")
+  void compatibleChange_isRead(Class<?> type, String stored) {
+    assertThat(codec(type).decodeExactly(bytes(stored)))
+        .usingRecursiveComparison()
+        .isEqualTo(codec(type).decode(bytes(stored)));
+  }
+
+  /** The leading space makes the bytes differ, so that each value is compared. */
+  @ParameterizedTest
+  @MethodSource("dev.handofffence.fixture.Payloads#exact")
+  <T> void unchangedClass_isRead(Class<T> type, T value) {
+    String stored = " " + new String(codec(type).encode(value), UTF_8);
+
+    assertThat(codec(type).decodeExactly(stored.getBytes(UTF_8)))
+        .usingRecursiveComparison()
+        .isEqualTo(value);
+  }
+
+  @ParameterizedTest
+  @MethodSource("dev.handofffence.internal.codec.JacksonUpgradeTest#portable")
+  @SuppressWarnings("unchecked") // the value has its own class
+  <T> void payloadOfTheOtherJackson_isRead(T value) throws Exception {
+    Class<T> type = (Class<T>) value.getClass();
+    Jackson other = jackson == Jackson.V2 ? Jackson.V3 : Jackson.V2;
+    String stored = " " + new String(other.codec(type).encode(value), UTF_8);
+
+    assertThat(codec(type).decodeExactly(stored.getBytes(UTF_8)))
+        .usingRecursiveComparison()
+        .isEqualTo(value);
+  }
+
+  /** Without Jackson 2's jar, the JVM hides the annotation that gave a property its stored name. */
+  @Test
+  void hiddenNamingAnnotation_isNoticed() throws Exception {
+    record Unannotated(Optional<Long> discountCents) {}
+    byte[] stored =
+        new Jackson2Codec<>(JacksonUpgradeTest.OnClass.class)
+            .encode(new JacksonUpgradeTest.OnClass(Optional.of(300L)));
+
+    assertThatThrownBy(() -> codec(Unannotated.class).decodeExactly(stored))
+        .hasMessageContainingAll("discount_cents", "@JsonAlias", "@JsonIgnoreProperties");
+  }
+
+  @Test
+  void oldTypeOfAnUpgrade_isCheckedToo() throws Exception {
+    var upgrade = PayloadCodecs.upgraded(codec(Plain.class), Plain::cents);
+
+    assertThat(PayloadCodecs.decodeExactly(upgrade, bytes("{'cents':100}"))).isEqualTo(100);
+    assertThatThrownBy(
+            () -> PayloadCodecs.decodeExactly(upgrade, bytes("{'cents':100,'discount':25}")))
+        .hasMessageContaining("Plain.discount");
+  }
+
+  private <T> VerifyingCodec<T> codec(Class<T> type) {
+    return new VerifyingCodec<>(type, jackson.codec(type));
+  }
+
+  private static byte[] bytes(String json) {
+    return json.replace('\'', '"').getBytes(UTF_8);
+  }
+}
