@@ -37,13 +37,7 @@ public final class PublicApi {
    * @param exported one class from each exported package of the module under test
    */
   public static void verifySnapshot(Class<?>... exported) throws IOException, URISyntaxException {
-    Path classes = Path.of(exported[0].getProtectionDomain().getCodeSource().getLocation().toURI());
-    List<Class<?>> types =
-        Stream.of(exported)
-            .map(Class::getPackageName)
-            .flatMap(new PublicApi(classes)::typesOf)
-            .filter(PublicApi::isVisible)
-            .toList();
+    List<Class<?>> types = types(exported);
     List<String> violations =
         Stream.concat(
                 types.stream().flatMap(type -> ApiRules.violations(type).stream()),
@@ -65,6 +59,16 @@ public final class PublicApi {
               + difference("-", expected, actual)
               + difference("+", actual, expected));
     }
+  }
+
+  /** Returns the visible types of the packages of the given classes, which share one module. */
+  public static List<Class<?>> types(Class<?>... exported) throws URISyntaxException {
+    Path classes = Path.of(exported[0].getProtectionDomain().getCodeSource().getLocation().toURI());
+    return Stream.of(exported)
+        .map(Class::getPackageName)
+        .flatMap(new PublicApi(classes)::typesOf)
+        .filter(PublicApi::isVisible)
+        .toList();
   }
 
   private static String difference(String marker, String text, String other) {
