@@ -10,6 +10,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Objects;
 import org.jooq.Configuration;
+import org.jooq.DSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +26,15 @@ public record QueueTransactions(
 
   public QueueTransactions in(Configuration transaction) {
     return new QueueTransactions(context, Objects.requireNonNull(transaction, "transaction"), null);
+  }
+
+  /**
+   * Checks the context at once, so that even a read cannot leave the transaction: the application's
+   * outer context has the same type as a callback's, and is easy to pass by mistake.
+   */
+  public QueueTransactions in(DSLContext transaction) {
+    QueueTransactions view = in(Objects.requireNonNull(transaction, "transaction").configuration());
+    return view.join("Joining a transaction", connection -> view);
   }
 
   public QueueTransactions in(Connection transaction) {
@@ -84,7 +94,7 @@ public record QueueTransactions(
     CallersTransaction.require(connection);
     if (jooq != null && !CallersTransaction.isPinned(jooq, connection)) {
       throw CallersTransaction.unusable(
-          "The Configuration is not bound to a transaction. Pass the one that"
+          "The Configuration or DSLContext is not bound to a transaction. Pass the one that"
               + " transaction(tx -> ...) provides, not the outer one.");
     }
     if (isExplicit() && context.transactions().isOutsideTransaction(connection)) {
