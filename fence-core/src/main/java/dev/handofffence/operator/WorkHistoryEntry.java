@@ -20,8 +20,10 @@ public interface WorkHistoryEntry {
   String event();
 
   /**
-   * {@return the {@linkplain PermitView#leaseGeneration lease generation} at that time; zero before
-   * the first claim}
+   * {@return the {@linkplain PermitView#leaseGeneration lease generation} of the claim that the
+   * entry belongs to or follows, or zero if it names none} It is zero before the first claim, and
+   * for a conflict, a retry of failing calls, and an outcome that no worker's attempt reported,
+   * such as a webhook's.
    */
   int leaseGeneration();
 
