@@ -9,10 +9,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Keeps the "terms to avoid" of the architecture page out of the pages and the comments. */
+/** Keeps the "terms to avoid" of the page of terms out of the pages and the comments. */
 class TermsTest {
 
-  private static final String ARCHITECTURE = "docs/internals/architecture.md";
+  private static final String TERMS = "docs/internals/terms.md";
   private static final String HEADING = "## Terms to avoid";
   private static final Pattern ROW = Pattern.compile("(?m)^\\| (`.+`) \\| (.+) \\|$");
   private static final Pattern COMMENT = Pattern.compile("(?m)(?:^\\s*/?\\*+|//|--) (.*)$");
@@ -21,9 +21,9 @@ class TermsTest {
 
   @Test
   void pagesAndComments_useNoTermToAvoid() {
-    String architecture = Page.of(Page.REPOSITORY.resolve(ARCHITECTURE)).text();
+    String terms = Page.of(Page.REPOSITORY.resolve(TERMS)).text();
     List<MatchResult> rows =
-        ROW.matcher(architecture.substring(architecture.indexOf(HEADING))).results().toList();
+        ROW.matcher(terms.substring(terms.indexOf(HEADING))).results().toList();
     List<String> uses = new ArrayList<>();
 
     for (Page page : prose()) {
