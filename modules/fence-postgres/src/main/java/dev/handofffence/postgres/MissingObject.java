@@ -1,9 +1,11 @@
 package dev.handofffence.postgres;
 
 import java.sql.SQLException;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * A role or database that a migration names, for example in a {@code GRANT}. An administrator has
@@ -26,13 +28,17 @@ public record MissingObject(boolean isRole, String identifier) {
 
   /** Returns the object whose absence caused a failure, if there is one. */
   public static Optional<MissingObject> causing(Throwable failure) {
-    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-      Matcher missing = MESSAGE.matcher(String.valueOf(cause.getMessage()));
-      if (cause instanceof SQLException && missing.lookingAt()) {
-        String identifier = '"' + missing.group(2).replace("\"", "\"\"") + '"';
-        return Optional.of(new MissingObject(missing.group(1).equals("role"), identifier));
-      }
-    }
-    return Optional.empty();
+    return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+        .limit(100) // a chain of causes can be cyclic
+        .filter(SQLException.class::isInstance)
+        .map(cause -> MESSAGE.matcher(String.valueOf(cause.getMessage())))
+        .filter(Matcher::lookingAt)
+        .findFirst()
+        .map(MissingObject::of);
+  }
+
+  private static MissingObject of(Matcher message) {
+    String identifier = '"' + message.group(2).replace("\"", "\"\"") + '"';
+    return new MissingObject(message.group(1).equals("role"), identifier);
   }
 }

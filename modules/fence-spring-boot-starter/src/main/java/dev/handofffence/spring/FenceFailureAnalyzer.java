@@ -33,7 +33,7 @@ final class FenceFailureAnalyzer implements FailureAnalyzer {
 
   @Override
   public @Nullable FailureAnalysis analyze(Throwable failure) {
-    for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+    for (Throwable cause : Causes.of(failure).toList()) {
       FailureAnalysis analysis = analysisOf(cause);
       if (analysis != null) {
         return analysis;

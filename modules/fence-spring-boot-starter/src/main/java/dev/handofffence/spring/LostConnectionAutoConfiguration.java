@@ -71,10 +71,9 @@ class LostConnectionAutoConfiguration {
      * client's. That is so for the database, and for anything that a {@link FenceException} wraps,
      * such as a remote service that holds the encryption keys.
      */
-    private static boolean isBackendFailure(@Nullable Throwable failure) {
-      return failure instanceof SQLException
-          || failure instanceof FenceException
-          || (failure != null && isBackendFailure(failure.getCause()));
+    private static boolean isBackendFailure(Throwable failure) {
+      return Causes.of(failure)
+          .anyMatch(cause -> cause instanceof SQLException || cause instanceof FenceException);
     }
   }
 }

@@ -11,8 +11,11 @@ import dev.handofffence.spring.SmallContext.OneDatabase;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.ds.PGSimpleDataSource;
@@ -42,6 +45,16 @@ class FailureAnalysisTest {
   private static FailureAnalysis analyzeFailedStartup(
       Map<String, Object> settings, Class<?>... beans) {
     return analyze(catchThrowable(() -> SmallContext.start(DATABASE, settings, beans).close()));
+  }
+
+  @Test
+  @Timeout(value = 1, unit = TimeUnit.MINUTES, threadMode = ThreadMode.SEPARATE_THREAD)
+  void cyclicCauses_areLeftToOtherAnalyzers() {
+    Exception inner = new IllegalStateException();
+    Exception outer = new IllegalStateException(inner);
+    inner.initCause(outer);
+
+    assertThat(new FenceFailureAnalyzer(new MockEnvironment()).analyze(outer)).isNull();
   }
 
   @Test
