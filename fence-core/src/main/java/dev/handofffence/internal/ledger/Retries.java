@@ -13,9 +13,8 @@ import java.util.List;
  * <em>resumed</em> it.
  *
  * <p>The operation then has several <em>tries</em>, and a rejection does not say which one it is
- * about. The order in which the reports reached us does not show that either, so these rules must
- * sometimes guess. A "no" can then be false, which {@code docs/guarantees.md} lists as a
- * limitation. A "yes" that may be false comes with a conflict for an operator.
+ * about. The order in which the reports reached us does not show that either. So a doubtful
+ * rejection leaves the operation open, and a "yes" that may be false comes with a conflict.
  *
  * @param attempts the attempts that the provider has answered with this one operation
  */

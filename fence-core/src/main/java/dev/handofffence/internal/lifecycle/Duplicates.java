@@ -4,6 +4,7 @@ import static dev.handofffence.internal.ledger.Lists.any;
 import static dev.handofffence.internal.ledger.Lists.only;
 
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.internal.ledger.Declaration;
 import dev.handofffence.internal.ledger.Ledger;
 import dev.handofffence.internal.ledger.Operation;
 import dev.handofffence.internal.ledger.Request;
@@ -148,28 +149,29 @@ record Duplicates(Ledger ledger) {
    * Whether an open attempt may have paid in addition to the job's success. Suppose that an
    * operator rules out a stalled attempt, the next one pays, and the stalled worker then reports
    * that its call has timed out. Unless that call was safe to repeat, somebody must check for a
-   * second payment.
+   * second payment. Only requests count, and not a claim under another account that has sent
+   * nothing.
    */
   boolean mayHavePaidToo(Request open) {
-    boolean isSafe =
-        open.declared().allowsRepeats() && ledger.lastDeclaration().reaches(open.declared());
-    return !isSafe && hasRival(open);
+    Declaration declared = open.declared();
+    return any(
+        rivalsOf(open), each -> !declared.allowsRepeats() || !each.declared().reaches(declared));
   }
 
   /**
-   * Whether the job's success can be that of another attempt than the open one. If the job's only
-   * call has timed out and a webhook reports a payment, it is that call's payment, and there is no
-   * second one.
+   * Returns the attempts other than the open one that can have had the job's success. If the job's
+   * only call has timed out and a webhook reports a payment, it is that call's payment, and there
+   * is no second one.
    *
    * <p>An attempt that the reconciler has ruled out normally does not count as such another
    * attempt. But suppose that the reconciler's lookups have found nothing for the later, open
    * attempt either, and a payment is then reported. That shows that the lookups overlook payments,
    * so the first attempt may have paid as well.
    */
-  private boolean hasRival(Request open) {
+  private List<Request> rivalsOf(Request open) {
     boolean doubtsReconciler =
         ledger.reports().wasRuledOutByReconciler() && ledger.requests().wasMissed(open);
-    return any(
+    return only(
         requests(),
         other ->
             !other.isLoss()

@@ -32,7 +32,6 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Checks that a job is read back as the rules have left it. The tests of the rules rely on this,
@@ -202,24 +201,6 @@ class StoredJobTest {
     assertThat(job.facts().permits()).map(Permit::handedOff).containsExactly(true, false);
     assertThat(new MemoryJob(job).context().route()).isNull();
     assertThat(job.facts().unmatched()).isEmpty();
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void newJobAfterAFailover_hasAReconcilerIfTheLatestWorkerHasOne(boolean hasReconciler)
-      throws SQLException {
-    failOver();
-    store.change("dispatch", work, "enqueue_failover_no = 1");
-    store.database.execute(
-        """
-        INSERT INTO durable.worker (worker_id, display_name, epoch, heartbeat_at, contracts, reconcilers)
-        SELECT gen_random_uuid(), 'worker', gen_random_uuid(), now() - age * interval '1 minute',
-               '{%1$s}', CASE WHEN (age = 0) = %2$s THEN '{%1$s}'::text[] ELSE '{}' END
-        FROM generate_series(0, 1) age
-        """
-            .formatted(contract.name(), hasReconciler));
-
-    assertThat(new MemoryJob(read()).context().hasReconciler()).isEqualTo(hasReconciler);
   }
 
   private Cause ended(int generation, Exit exit, @Nullable String reference) throws SQLException {

@@ -87,7 +87,8 @@ class LongHistoryTest {
       permits.add(new Permit(n, worker, declared, true, PermitState.UNKNOWN, report));
     }
 
-    Ledger ledger = new Ledger(permits, reportsAreLate ? reports : List.of(), declared);
+    Ledger ledger =
+        new Ledger(permits, reportsAreLate ? reports : List.of(), declared, loss -> null);
 
     assertThat(ledger.requests().open()).hasSize(attempts);
     assertThat(ledger.reports().isSending()).isFalse();

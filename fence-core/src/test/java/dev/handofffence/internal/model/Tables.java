@@ -53,9 +53,9 @@ final class Tables {
     AMBIGUOUS,
     /** Unanswered, but a later request with the same key was accepted. */
     SHARED,
-    /** Unanswered, but a later request with the same key was rejected. */
+    /** Unanswered and still open, although a later request with the same key was declined. */
     COVERED,
-    /** Unanswered, but a lookup has since found no effect. */
+    /** Unanswered, but a lookup has found no effect, or the key's payment was taken back. */
     RULED_OUT,
     /** The provider accepted an operation, whose outcome is missing. */
     ACCEPTED,
@@ -67,7 +67,11 @@ final class Tables {
     APPLIED;
 
     boolean mayHaveEffect() {
-      return this == AMBIGUOUS || this == SHARED || this == ACCEPTED || isSuccess();
+      return isOpen() || this == SHARED || this == ACCEPTED || isSuccess();
+    }
+
+    boolean isOpen() {
+      return this == AMBIGUOUS || this == COVERED;
     }
 
     boolean isSuccess() {
@@ -352,6 +356,12 @@ final class Tables {
             .allMatch(permit -> permit == Permit.NOT_SENT);
   }
 
+  /** Whether an operation that no attempt has named was declined or taken back. */
+  boolean hasDeclineWithoutAttempt() {
+    return found == Found.FINISHED
+        || (reversedGeneration > 0 && permits[reversedGeneration].isUnanswered());
+  }
+
   boolean hasOpenLoss() {
     return failoverLoss || restoreLoss;
   }
@@ -364,7 +374,7 @@ final class Tables {
   int unanswered() {
     int generations = 0;
     for (int i = 0; i < permits.length; i++) {
-      generations |= permits[i] == Permit.AMBIGUOUS ? 1 << i : 0;
+      generations |= permits[i].isOpen() ? 1 << i : 0;
     }
     return generations;
   }

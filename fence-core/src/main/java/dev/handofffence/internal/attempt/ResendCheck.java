@@ -1,0 +1,97 @@
+package dev.handofffence.internal.attempt;
+
+import dev.handofffence.CancellationSource;
+import dev.handofffence.CancellationToken;
+import dev.handofffence.Evidence;
+import dev.handofffence.SendCheck;
+import dev.handofffence.WorkReconciler;
+import dev.handofffence.internal.log.Failures;
+import dev.handofffence.internal.loop.BoundScope;
+import dev.handofffence.internal.loop.Registration;
+import dev.handofffence.internal.loop.WorkerConfig;
+import dev.handofffence.internal.thread.Threads;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * Asks the reconciler right before a send that rests on an operator's "ruled out" (protocol section
+ * 7). The provider may have paid since the operator has looked. Thread-safe.
+ *
+ * <p>If the reconciler fails or hangs, the finding stands, because a broken search is often why an
+ * operator has decided. The call has its own thread, so that the attempt can stop waiting for it.
+ */
+final class ResendCheck {
+
+  private static final Logger LOG = LoggerFactory.getLogger(ResendCheck.class);
+
+  private final WorkerConfig config;
+
+  /** Limits the threads that each contract's reconciler can keep by never returning. */
+  private final Map<String, Semaphore> threads = new ConcurrentHashMap<>();
+
+  ResendCheck(WorkerConfig config) {
+    this.config = config;
+  }
+
+  /** Whether the job needs this check, and the reconciler reports it as applied or pending. */
+  <P, R> boolean findsPayment(Registration<P, R> registration, RunningWork<P, R> work) {
+    WorkReconciler<P, R> reconciler = registration.reconciler();
+    if (reconciler == null || !work.attempt.work().needsLookup()) {
+      return false;
+    }
+    String contract = registration.contract().name();
+    Semaphore free =
+        threads.computeIfAbsent(contract, name -> new Semaphore(2 * config.concurrency()));
+    if (!free.tryAcquire()) {
+      return sendsUnchecked(contract, work, "its earlier calls have not returned");
+    }
+    // A short lease can be all the time that the attempt has, so half is left for the send.
+    Duration limit = work.attempt.leaseDuration().dividedBy(2);
+    var call = new FutureTask<>(() -> ask(reconciler, work, limit));
+    Threads.start(
+        "resend-check",
+        () -> {
+          call.run();
+          free.release();
+        });
+    try {
+      return call.get(limit.toNanos(), TimeUnit.NANOSECONDS);
+    } catch (TimeoutException e) {
+      return sendsUnchecked(contract, work, "it has not answered within " + limit);
+    } catch (ExecutionException e) {
+      Throwable failure = Objects.requireNonNullElse(e.getCause(), e);
+      return sendsUnchecked(contract, work, "it threw " + Failures.describe(failure));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      work.attempt.cancel(); // so that the job is requeued
+      return false;
+    }
+  }
+
+  private static <P, R> boolean ask(
+      WorkReconciler<P, R> reconciler, RunningWork<P, R> work, Duration limit) throws Exception {
+    BoundScope scope = work.bindScope();
+    try (scope;
+        CancellationSource timeout = new CancellationSource(work.cancellation())) {
+      CancellationToken token = timeout.cancelAfter(limit).token();
+      Evidence<R> found = SendCheck.exempt(() -> reconciler.reconcile(work, token));
+      return found != null && (found.isApplied() || found.isPending());
+    }
+  }
+
+  private boolean sendsUnchecked(String contract, RunningWork<?, ?> work, String reason) {
+    String cause = "The reconciler of " + contract + " could not check \"ruled out\": " + reason;
+    config.failures().log(LOG, Level.WARN, cause, "Job " + work.workId() + ": " + cause);
+    return false;
+  }
+}
