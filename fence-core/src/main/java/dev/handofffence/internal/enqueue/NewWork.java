@@ -1,12 +1,16 @@
 package dev.handofffence.internal.enqueue;
 
+import dev.handofffence.Amount;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkRequest;
+import dev.handofffence.internal.store.AmountLabel;
 import dev.handofffence.internal.store.Place;
 import dev.handofffence.internal.store.ProviderKey;
 import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +25,8 @@ public record NewWork(
     ContractSettings settings,
     byte[] payload,
     byte[] fingerprint,
-    byte @Nullable [] description) {
+    byte @Nullable [] description,
+    @Nullable Amount amount) {
 
   public WorkContract<?, ?> contract() {
     return request.contract();
@@ -31,9 +36,19 @@ public record NewWork(
     return request.orderingKey().isPresent();
   }
 
+  /** Returns the job's rows of the table {@code label}: its labels and its amount. */
+  Map<String, String> labels() {
+    if (amount == null) {
+      return request.labels();
+    }
+    Map<String, String> labels = new LinkedHashMap<>(request.labels());
+    labels.put(AmountLabel.NAME, AmountLabel.format(amount, id));
+    return labels;
+  }
+
   public NewWork withProviderKey(UUID key) {
     return new NewWork(
-        scope, request, id, key, scopeKey, settings, payload, fingerprint, description);
+        scope, request, id, key, scopeKey, settings, payload, fingerprint, description, amount);
   }
 
   /**
@@ -60,7 +75,8 @@ public record NewWork(
         description == null
             ? null
             : cipher.seal(
-                Place.ofDescription(scopeKey, contract().name(), request.key()), description));
+                Place.ofDescription(scopeKey, contract().name(), request.key()), description),
+        amount);
   }
 
   private UUID providerKey(StoreIdentity store, byte[] digest) {

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.enqueue;
 
+import dev.handofffence.Amount;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.RetryPolicy;
@@ -14,6 +15,7 @@ import dev.handofffence.internal.validation.Arguments;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -62,7 +64,23 @@ final class RequestEncoder {
         settings(request),
         payload,
         fingerprint,
-        request.description().map(text -> text.getBytes(StandardCharsets.UTF_8)).orElse(null));
+        request.description().map(text -> text.getBytes(StandardCharsets.UTF_8)).orElse(null),
+        amount(request));
+  }
+
+  private static <P> @Nullable Amount amount(WorkRequest<P, ?> request) {
+    try {
+      return request
+          .contract()
+          .amount()
+          .map(amount -> Objects.requireNonNull(amount.apply(request.payload()), "amount"))
+          .orElse(null);
+    } catch (FenceException e) {
+      throw e;
+    } catch (RuntimeException e) {
+      throw new FenceException(
+          Problem.INVALID_REQUEST, "the amount function of " + request.contract() + " failed", e);
+    }
   }
 
   /**

@@ -3,6 +3,7 @@ package dev.handofffence.internal.operations.query;
 import static dev.handofffence.generated.Tables.LABEL;
 import static dev.handofffence.generated.Tables.WORK;
 import static org.jooq.impl.DSL.field;
+import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.select;
 
 import dev.handofffence.internal.sql.ArrayColumn;
@@ -10,6 +11,7 @@ import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.AmountLabel;
 import dev.handofffence.internal.store.Place;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.ScopedSql;
@@ -31,7 +33,8 @@ public final class DescriptionSql {
       Statement.ofRows(
           select(LABEL.NAME, LABEL.VALUE, LABEL.ENCRYPTED_VALUE)
               .from(LABEL)
-              .where(ScopedSql.isBoundJob(LABEL)));
+              .where(ScopedSql.isBoundJob(LABEL))
+              .and(LABEL.NAME.ne(inline(AmountLabel.NAME))));
 
   private static final ArrayColumn<WorkView, Long> LISTED_SCOPE =
       ArrayColumn.of("listed", "scope_key", SQLDataType.BIGINT, job -> ScopeKey.of(job.scope()));
