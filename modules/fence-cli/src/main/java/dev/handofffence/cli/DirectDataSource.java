@@ -1,5 +1,6 @@
 package dev.handofffence.cli;
 
+import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.postgresql.ds.PGSimpleDataSource;
@@ -57,7 +58,16 @@ final class DirectDataSource extends PGSimpleDataSource {
     private static final long serialVersionUID = 1L;
 
     private NotConnectedException(SQLException cause) {
-      super(cause.getMessage(), cause.getSQLState(), cause);
+      super(describe(cause), cause.getSQLState(), cause);
+    }
+
+    /** For an unknown host or a timeout, the driver says only that the attempt failed. */
+    private static String describe(SQLException failure) {
+      String message = String.valueOf(failure.getMessage());
+      return failure.getCause() instanceof IOException network
+              && !message.contains(String.valueOf(network.getMessage()))
+          ? message + " (" + network + ")"
+          : message;
     }
   }
 }

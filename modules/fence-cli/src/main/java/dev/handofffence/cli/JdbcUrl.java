@@ -3,10 +3,14 @@ package dev.handofffence.cli;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.postgresql.Driver;
+import org.postgresql.PGProperty;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
@@ -14,14 +18,33 @@ import picocli.CommandLine.TypeConversionException;
 record JdbcUrl(String address, Map<String, String> parameters) {
   private static final Pattern CREDENTIAL_PARAMETER = Pattern.compile("(?i)user|.*password");
 
-  /** Returns a copy with the parameter added, unless this URL already sets it. */
-  JdbcUrl withDefault(String name, String value) {
+  /** Returns the value that the driver reads from this URL, or from the service that it names. */
+  Optional<String> get(PGProperty property) {
+    return Optional.ofNullable(Driver.parseURL(withCredentials(), null))
+        .map(properties -> properties.getProperty(property.getName()));
+  }
+
+  /** Returns the mode that the driver will use. */
+  String sslMode() {
+    return statedSslMode().orElse("prefer").toLowerCase(Locale.ROOT);
+  }
+
+  /** A URL with {@code ssl=true} implies verify-full, which a default must not weaken. */
+  private Optional<String> statedSslMode() {
+    Optional<String> ssl = get(PGProperty.SSL).filter(on -> on.matches("(?i)|true"));
+    return get(PGProperty.SSL_MODE).or(() -> ssl.map(on -> "verify-full"));
+  }
+
+  JdbcUrl with(PGProperty property, String value) {
     Map<String, String> all = new LinkedHashMap<>(parameters);
-    // A URL with ssl=true implicitly sets sslmode=verify-full, which a default must not weaken.
-    if (!name.equals("sslmode") || all.getOrDefault("ssl", "false").equals("false")) {
-      all.putIfAbsent(name, URLEncoder.encode(value, StandardCharsets.UTF_8));
-    }
+    all.put(property.getName(), URLEncoder.encode(value, StandardCharsets.UTF_8));
     return new JdbcUrl(address, all);
+  }
+
+  /** Returns a copy with the parameter added, unless this URL already sets it. */
+  JdbcUrl withDefault(PGProperty property, String value) {
+    Optional<String> own = property == PGProperty.SSL_MODE ? statedSslMode() : get(property);
+    return own.isPresent() ? this : with(property, value);
   }
 
   /** Returns the complete URL, including any credentials. Do not print it. */
@@ -66,7 +89,22 @@ record JdbcUrl(String address, Map<String, String> parameters) {
         }
       }
       parameters.remove("");
+      refuseUnknown(List.copyOf(parameters.keySet()));
       return new JdbcUrl(parts[0], parameters);
+    }
+
+    /**
+     * The driver would ignore a misspelled protection, or libpq's name for one. The message gives
+     * only the position, because the name may be the rest of a password with an ampersand.
+     */
+    private static void refuseUnknown(List<String> names) {
+      for (String name : names) {
+        if (PGProperty.forName(name) == null && !name.matches("host|port|dbname")) {
+          throw new TypeConversionException(
+              "the JDBC driver does not know parameter %d. Use the driver's spelling, such as sslmode or channelBinding"
+                  .formatted(names.indexOf(name) + 1));
+        }
+      }
     }
   }
 }

@@ -12,7 +12,10 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 
@@ -42,6 +45,7 @@ final class FakePooler implements AutoCloseable {
   private final ServerSocket listener;
   private final Map<String, String> direct;
   private final Options options;
+  private final List<CompletableFuture<Void>> clients = new CopyOnWriteArrayList<>();
   private final UnaryOperator<String> statements;
 
   /** Starts a proxy for the server that the CLI's environment variables name. */
@@ -64,6 +68,11 @@ final class FakePooler implements AutoCloseable {
     pooled.putAll(
         Map.of("PGHOST", "localhost", "PGPORT", String.valueOf(port()), "PGSSLMODE", "disable"));
     return pooled;
+  }
+
+  /** Returns a future for each connection so far, which completes when the client has left. */
+  List<CompletableFuture<Void>> clients() {
+    return List.copyOf(clients);
   }
 
   private interface Relay {
@@ -92,10 +101,14 @@ final class FakePooler implements AutoCloseable {
       // Without TCP_NODELAY, each round trip would wait for a delayed acknowledgment.
       client.setTcpNoDelay(true);
       server.setTcpNoDelay(true);
+      CompletableFuture<Void> left = new CompletableFuture<>();
+      clients.add(left);
       start(
           () -> {
             try (server) {
               relayRequests(client, server);
+            } finally {
+              left.complete(null);
             }
           });
       start(() -> relayResponses(server, client));
