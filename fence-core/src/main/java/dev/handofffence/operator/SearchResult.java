@@ -7,11 +7,10 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * One part of a {@linkplain WorkOperator#search search}.
+ * One page of a {@linkplain WorkOperator#search search}.
  *
  * <p>Immutable, and compared by value.
  */
-@Provisional
 public interface SearchResult {
   /** {@return the matches, most recently enqueued first; may be empty even if older jobs match} */
   List<WorkView> jobs();
@@ -23,6 +22,7 @@ public interface SearchResult {
    * {@return the enqueue time that the search has reached; empty if the search is complete} Older
    * jobs have not been searched yet.
    */
+  @Provisional
   default Optional<Instant> searchedBackTo() {
     // A job ID begins with 48 bits of milliseconds.
     return next().map(id -> Instant.ofEpochMilli(id.getMostSignificantBits() >>> 16));

@@ -6,15 +6,14 @@ import static dev.handofffence.generated.Tables.OPERATOR_COMMAND;
 import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.UNMATCHED_OUTCOME;
 import static dev.handofffence.generated.Tables.WORK;
-import static dev.handofffence.generated.Tables.WORK_EVENT;
 import static dev.handofffence.generated.Tables.WORK_HISTORY;
 import static dev.handofffence.generated.Tables.WORK_STATE;
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
 import static dev.handofffence.internal.sql.Columns.sameColumn;
-import static dev.handofffence.internal.sql.Conditions.findsRow;
 import static dev.handofffence.internal.store.ScopedSql.SCOPE_KEY;
 import static org.jooq.impl.DSL.castNull;
+import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.greatest;
@@ -42,6 +41,8 @@ import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
 import org.jooq.Record;
+import org.jooq.Record1;
+import org.jooq.Select;
 import org.jooq.SelectSelectStep;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
@@ -209,8 +210,7 @@ final class HistoryExportSql {
             WORK.CONTRACT_NAME,
             WORK.IDEMPOTENCY_KEY,
             WORK.PROVIDER_KEY,
-            WORK.ENQUEUED_AT,
-            field(WORK.PAYLOAD.isNull()).as(WORK_STATE.PURGED));
+            WORK.ENQUEUED_AT);
     Field<UUID> id = column(page, WORK.WORK_ID);
     var history = WORK_HISTORY;
     // For a reported outcome, the history's column "reason" holds the reference.
@@ -225,12 +225,6 @@ final class HistoryExportSql {
     // Step 2 of the history is the end of an attempt, whose reference is in its permit.
     Field<String> reference =
         when(isReport, history.REASON).when(history.STEP.eq(inline(2)), ofAttempt);
-    Condition hasEvent =
-        findsRow(selectOne().from(WORK_EVENT).where(ScopedSql.isJob(WORK_EVENT, SCOPE_KEY, id)));
-    // Keys are kept longer than the rest of a job, so most rows are tombstones. Their history was
-    // purged, and they matter only if an event was recorded afterward. One index lookup in
-    // work_event finds that out, which is cheaper than querying all tables of the history view.
-    Condition hasHistory = condition(column(page, WORK_STATE.PURGED)).not().or(hasEvent);
 
     // If an operator's command has added a history entry, the login and the arguments are in the
     // command's audit record. That record is written right after the entry, while the job is still
@@ -270,11 +264,35 @@ final class HistoryExportSql {
             .where(ScopedSql.isJob(history, SCOPE_KEY, id))
             .and(isInPeriod(history.RECORDED_AT))
             .and(column(page, WORK.ENQUEUED_AT).lt(TO))
-            .and(hasHistory)
+            .and(Conditions.inArray(id, jobsWithEvents()))
             .offset(inline(0)) // runs this subquery once per job
             .asTable("events");
     return eventsOf(
         page, events, column(events, history.LEASE_GENERATION), column(events, history.STEP));
+  }
+
+  /**
+   * Selects the jobs of the page that have an event in the period. One scan of the history over the
+   * page's range of IDs costs a small part of looking up each job's history.
+   */
+  private static Select<Record1<UUID>> jobsWithEvents() {
+    Field<UUID> after = AFTER.cast(SQLDataType.UUID);
+    Field<UUID> endOfFullPage =
+        field(
+            select(WORK.WORK_ID)
+                .from(WORK)
+                .where(WORK.SCOPE_KEY.eq(SCOPE_KEY))
+                .and(WORK.WORK_ID.gt(after))
+                .orderBy(WORK.WORK_ID)
+                .limit(inline(1))
+                .offset(inline(PAGE_SIZE - 1)));
+    var history = WORK_HISTORY.as("scanned");
+    return select(history.WORK_ID)
+        .from(history)
+        .where(history.SCOPE_KEY.eq(SCOPE_KEY))
+        .and(history.WORK_ID.gt(after))
+        .and(history.WORK_ID.le(select(coalesce(endOfFullPage, inline(Search.FIRST_CURSOR)))))
+        .and(isInPeriod(history.RECORDED_AT));
   }
 
   /**
