@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Checks the README's figures against the tables that the comparison generates. */
+/**
+ * Checks the README's figures against the tables that the comparison and the benchmarks generate.
+ */
 class ReadmeFiguresTest {
 
   private static final int FAULTS = 35;
@@ -38,6 +41,24 @@ class ReadmeFiguresTest {
                 figure("Payments charged twice", column),
                 figure("Wrong outcomes", column),
                 figure("Payments that need an operator", column)));
+  }
+
+  @Test
+  void speed_isThatOfThePerformancePage() {
+    assertThat(readme).contains("about half the throughput", "five times the p99");
+    assertThat(ratioAtFullLoad("Orders paid per second")).isBetween(0.4, 0.6);
+    assertThat(ratioAtFullLoad("p99 of a payment (ms)")).isBetween(4.5, 5.5);
+  }
+
+  private static double ratioAtFullLoad(String measure) {
+    String page = Page.of(Page.REPOSITORY.resolve("docs/performance.md")).text();
+    List<String> row =
+        tableAfter("# Performance", page).stream()
+            .filter(each -> each.subList(0, 2).equals(List.of("Full load", measure)))
+            .findAny()
+            .orElseThrow();
+    return Double.parseDouble(row.get(2).replace(",", ""))
+        / Double.parseDouble(row.get(3).replace(",", ""));
   }
 
   /** A cell of the comparison has the count without keys, a slash, and the count with keys. */
