@@ -32,6 +32,7 @@ final class StubbedProject {
           "consumer-it/src/main/java/module-info.java",
           "consumer-it/src/test/java/dev/handofffence/shop/LiquibaseTest.java",
           "fence-core/src/main/java/dev/handofffence/Problem.java",
+          "modules/fence-postgres/src/main/java/dev/handofffence/postgres/package-info.java",
           "modules/fence-postgres/src/test/java/dev/handofffence/postgres/LocalPostgresTest.java");
 
   private static final String TOOLS =

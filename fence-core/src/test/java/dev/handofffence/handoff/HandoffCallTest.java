@@ -154,7 +154,6 @@ class HandoffCallTest extends HandoffFixture {
   }
 
   @Test
-  @SuppressWarnings("NullAway") // passes null on purpose
   void nullArgument_isRefusedAndTheTransactionStaysUsable() throws Exception {
     work.run(
         fence -> {

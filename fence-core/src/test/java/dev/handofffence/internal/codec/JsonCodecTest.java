@@ -196,7 +196,6 @@ class JsonCodecTest {
     assertThat(read(AllTypes.class, golden)).isEqualTo(allTypes());
   }
 
-  @SuppressWarnings("NullAway") // simulates an application without null checks
   private static AllTypes allTypes() {
     Map<Currency, Integer> byCurrency = new EnumMap<>(Currency.class);
     byCurrency.put(Currency.USD, 1);

@@ -46,7 +46,6 @@ class WorkReaderTest {
    * because an executor could then throw after calling the provider.
    */
   @Test
-  @SuppressWarnings("NullAway") // simulates an application without null checks
   void upgradeToNull_isRefused() {
     WorkContract<Integer, Void> nullUpgrade =
         WorkContract.of("count", Integer.class, Void.class, ProviderSafety.IDEMPOTENT)

@@ -15,7 +15,6 @@ import org.jooq.CloseableDSLContext;
 import org.jooq.impl.DSL;
 
 /** PostgreSQL under Patroni and etcd, behind HAProxy and PgBouncer. All listen on loopback. */
-@SuppressWarnings("NullAway.Init") // the fields are set when the processes start
 final class Cluster implements AutoCloseable {
 
   /** The driver settings of docs/operations/setup.md. */

@@ -19,7 +19,6 @@ import org.junit.jupiter.api.Timeout;
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(900)
-@SuppressWarnings("NullAway") // the shop exists only while an event runs
 abstract class Events {
 
   Cluster cluster;

@@ -34,7 +34,6 @@ import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 
 /** A new store that takes three orders a second, and is judged by the provider's records. */
-@SuppressWarnings("NullAway.Init") // the fields are set when the processes start
 final class Shop implements AutoCloseable {
 
   /** Lets a failover lose the attempts of jobs whose enqueue it keeps. */

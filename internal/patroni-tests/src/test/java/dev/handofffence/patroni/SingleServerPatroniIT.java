@@ -12,7 +12,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
 /** Tests the events that need no standby. Mounting the small disk needs root or {@code sudo}. */
-@SuppressWarnings("NullAway.Init") // the fields are set when the processes start
 class SingleServerPatroniIT extends Events {
 
   private Path disk;

@@ -89,7 +89,6 @@ class ApplicationTestsTest {
     JavaMailSender sender() {
       return new JavaMailSenderImpl() {
         @Override
-        @SuppressWarnings("NullAway") // as a mock does
         public synchronized Session getSession() {
           return null;
         }
