@@ -49,6 +49,12 @@ public record Addressee(
         List.of(new MatchSql.Unmatched(scopeKey, contract, providerKey, fact, resultFormat)));
   }
 
+  /** Whether the provider key can take another operation, although its job was not found. */
+  public boolean hasRoomFor(Connection transaction, Fact fact) throws SQLException {
+    var unmatched = new MatchSql.Unmatched(scopeKey, contract, providerKey, fact, "");
+    return providerKey == null || !MatchSql.withinLimit(transaction, List.of(unmatched)).isEmpty();
+  }
+
   /** Omits application data. */
   @Override
   public String toString() {

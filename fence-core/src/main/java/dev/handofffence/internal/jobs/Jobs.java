@@ -49,7 +49,8 @@ public final class Jobs {
   /**
    * Splits jobs, in order, into modifiable batches of at most {@link #MAX_PERMITS} permits. A job
    * that has more is a batch of its own. {@link #read} loads all permits of a job into memory, and
-   * there is one for every claim, so limiting the number of jobs would not limit the memory.
+   * there is one for every claim, so limiting the number of jobs would not limit the memory. Each
+   * kilobyte of results counts as a permit.
    */
   public static <T> List<List<T>> batches(
       Connection connection, List<T> jobs, Function<T, JobKey> key) throws SQLException {
