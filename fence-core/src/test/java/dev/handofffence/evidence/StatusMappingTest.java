@@ -71,9 +71,7 @@ class StatusMappingTest {
   }
 
   WorkExit<String> send(Work<String, String> job) throws IOException {
-    Outcome<String> outcome = outcome(provider.debit(job.providerKey(), job.payload()));
-    Optional<String> decline = outcome.rejectionCode();
-    return decline.isPresent() ? failedWithoutEffect(decline.get()) : outcome;
+    return outcome(provider.debit(job.providerKey(), job.payload()));
   }
 
   OutcomeStatus onWebhook(Debit debit) {

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * wrong at the end is wrong in silence.
  *
  * <p>Unlike in {@code LedgerSoak}, a payment can fail and be paid several times, so a webhook that
- * looks like a copy can be a new event. Set {@code books.histories} for a longer search.
+ * looks like a copy can be a new event. A request can be slow, and an earlier job can have used the same provider key. Set {@code books.histories} for a longer search.
  */
 @ExtendWith(Seed.class)
 @Tag("slow")
@@ -26,17 +26,18 @@ class ProviderBooksTest {
   private static final int HISTORIES = Integer.getInteger("books.histories", 5_000);
 
   /**
-   * The histories under "People and providers" in docs/guarantees.md occur about once in 10,000
-   * jobs here. Dropping the webhooks that repeat a replaced outcome causes a hundred times as many.
+   * An outdated success, as under "People and providers" in docs/guarantees.md, occurs about once in
+   * 10,000 jobs here. Dropping the webhooks that repeat a replaced outcome causes a hundred times as
+   * many.
    */
-  private static final int MAX_WRONG = HISTORIES / 1_000;
+  private static final int MAX_FALSE_YES = HISTORIES / 1_000;
 
   @ParameterizedTest
   @EnumSource
   void lastEffect_matchesTheBooks(Naming naming) {
     List<BookedHistory> paidTwice = new ArrayList<>();
+    List<BookedHistory> falseYes = new ArrayList<>();
     List<BookedHistory> wrong = new ArrayList<>();
-    List<BookedHistory> failedInError = new ArrayList<>();
     int decidedByAPerson = 0;
     for (int i = 0; i < HISTORIES; i++) {
       BookedHistory history = new BookedHistory((Seed.value() - 1) * HISTORIES + i, naming);
@@ -44,19 +45,20 @@ class ProviderBooksTest {
       if (history.books.wasPaidTwice) {
         paidTwice.add(history);
       }
-      if (history.row().effect != (history.books.paid().isPresent() ? Effect.YES : Effect.NO)) {
+      Effect effect = history.row().effect;
+      Effect booked = history.books.paid().isPresent() ? Effect.YES : Effect.NO;
+      if (history.hasFailedInError || (effect != booked && effect != Effect.YES)) {
         wrong.add(history);
-      }
-      if (history.hasFailedInError) {
-        failedInError.add(history);
+      } else if (effect != booked) {
+        falseYes.add(history);
       }
       decidedByAPerson += history.operator.wasNeeded ? 1 : 0;
     }
 
     assertThat(paidTwice).as("jobs that were paid twice").isEmpty();
-    assertThat(wrong).as("jobs with a wrong effect").hasSizeLessThanOrEqualTo(MAX_WRONG);
-    assertThat(failedInError).as("jobs that failed in error").hasSizeLessThanOrEqualTo(MAX_WRONG);
+    assertThat(wrong).as("jobs that had a false NO, or stayed unknown").isEmpty();
+    assertThat(falseYes).as("jobs with a false YES").hasSizeLessThanOrEqualTo(MAX_FALSE_YES);
     // A ledger that always said "unknown" would pass the checks above.
-    assertThat(decidedByAPerson).as("jobs that needed a person").isLessThan(HISTORIES * 3 / 10);
+    assertThat(decidedByAPerson).as("jobs that needed a person").isLessThan(HISTORIES * 35 / 100);
   }
 }

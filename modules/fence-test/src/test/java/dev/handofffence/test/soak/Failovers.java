@@ -76,10 +76,8 @@ final class Failovers {
    * @param pause lets a random time pass
    */
   void lossy(Runnable traffic, Runnable pause) {
-    // Only a background worker tells the store which contracts have a reconciler.
     new Instance(shop, "background").stop();
     shop.oracle.observe();
-    List<Deployment> reconciled = shop.deployments.stream().filter(Deployment::reconciles).toList();
     shop.database.startStandby();
     stopReplication();
     Instant lostAfter = shop.now();
@@ -95,7 +93,7 @@ final class Failovers {
       if (order.isPaid() && shop.random.nextInt(3) == 0) {
         reported.add(order);
       } else {
-        repeat(order, reconciled.contains(order.deployment));
+        repeat(order);
       }
     }
     report(reported);
@@ -191,27 +189,13 @@ final class Failovers {
     shop.webhooks.report(listed, true);
   }
 
-  private void repeat(Order order, boolean hasReconciler) {
+  private void repeat(Order order) {
     if (shop.random.nextInt(10) == 0) {
       shop.enqueue(shop.reuseKey(order));
       return;
     }
     shop.journal.count("lost jobs that are repeated");
     shop.enqueue(order);
-    // A worker can have recorded the failover long before this enqueue.
-    boolean isLookedUp =
-        hasReconciler && shop.now().isBefore(latest().detectedAt().plus(Duration.ofHours(12)));
-    if (!isLookedUp && order.records.live().stream().anyMatch(this::hasOldKey)) {
-      order.limits.add(KnownLimit.OLD_KEY);
-    }
-  }
-
-  /** Whether half of the idempotency window, less the attempt timeout, has passed. */
-  private boolean hasOldKey(Operation operation) {
-    Endpoint endpoint = operation.request.endpoint();
-    Duration age = endpoint.window().dividedBy(2).minusHours(1);
-    return endpoint.safety() == PROVIDER_KEYED
-        && !shop.now().isBefore(operation.request.sentAt().plus(age));
   }
 
   private void doubtFinishedJobs() {

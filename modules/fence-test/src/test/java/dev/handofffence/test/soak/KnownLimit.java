@@ -19,13 +19,6 @@ enum KnownLimit {
   SLOW_LOST_REQUEST,
 
   /**
-   * A keyed job charged the customer, and a failover then lost the job. The application enqueued it
-   * again when more than half of the idempotency window had passed. If the contract has no
-   * reconciler, or the failover is 12 hours old, the library assumes that half of the window
-   * remains. It may therefore repeat the request after the provider has forgotten the provider key.
-   */
-  OLD_KEY,
-  /**
    * A failover lost an attempt together with every sign of the release that made it, and a release
    * with another endpoint then took over the job.
    */
