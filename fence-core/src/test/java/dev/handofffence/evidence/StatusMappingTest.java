@@ -6,7 +6,6 @@ import static dev.handofffence.Outcome.rejected;
 import static dev.handofffence.Outcome.reversed;
 import static dev.handofffence.Outcome.unknown;
 import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
-import static dev.handofffence.WorkExit.failedWithoutEffect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -28,7 +27,6 @@ import dev.handofffence.operator.WorkFilter;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;

@@ -18,7 +18,8 @@ import org.junit.jupiter.params.provider.EnumSource;
  * wrong at the end is wrong in silence.
  *
  * <p>Unlike in {@code LedgerSoak}, a payment can fail and be paid several times, so a webhook that
- * looks like a copy can be a new event. A request can be slow, and an earlier job can have used the same provider key. Set {@code books.histories} for a longer search.
+ * looks like a copy can be a new event. A request can be slow, and an earlier job can have used the
+ * same provider key. Set {@code books.histories} for a longer search.
  */
 @ExtendWith(Seed.class)
 @Tag("slow")
@@ -26,9 +27,9 @@ class ProviderBooksTest {
   private static final int HISTORIES = Integer.getInteger("books.histories", 5_000);
 
   /**
-   * An outdated success, as under "People and providers" in docs/guarantees.md, occurs about once in
-   * 10,000 jobs here. Dropping the webhooks that repeat a replaced outcome causes a hundred times as
-   * many.
+   * An outdated success, as under "People and providers" in docs/guarantees.md, occurs about once
+   * in 10,000 jobs here. Dropping the webhooks that repeat a replaced outcome causes a hundred
+   * times as many.
    */
   private static final int MAX_FALSE_YES = HISTORIES / 1_000;
 

@@ -1,7 +1,5 @@
 package dev.handofffence.test.soak;
 
-import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
-
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.test.soak.Operation.Status;

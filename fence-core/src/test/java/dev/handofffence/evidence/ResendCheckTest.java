@@ -1,0 +1,142 @@
+package dev.handofffence.evidence;
+
+import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
+import static dev.handofffence.evidence.Bank.Reply.DECLINE;
+import static dev.handofffence.evidence.Bank.Reply.PAY;
+import static dev.handofffence.evidence.Bank.Reply.PAY_THEN_TIME_OUT;
+import static dev.handofffence.evidence.Bank.Reply.TIME_OUT;
+import static dev.handofffence.evidence.Bank.Reply.UNAVAILABLE;
+import static dev.handofffence.evidence.Shop.ORDER;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.Effect;
+import dev.handofffence.Evidence;
+import dev.handofffence.Outcome;
+import dev.handofffence.WorkState;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests the lookup before a job that an operator has ruled out is sent again. */
+class ResendCheckTest {
+
+  @AutoClose private final Shop shop = new Shop();
+
+  @BeforeEach
+  void deploy() {
+    shop.deploy(RECONCILE_BEFORE_RETRY);
+    shop.reconciles = true;
+    shop.ifAbsent = Evidence.notFound();
+  }
+
+  @Test
+  void wrongFinding_paysOnce() {
+    shop.attempt(ORDER, PAY_THEN_TIME_OUT);
+
+    shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
+    shop.settle();
+
+    assertThat(shop.bank.requests(ORDER)).isOne();
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
+    assertThat(shop.conflicts(ORDER)).isEmpty();
+  }
+
+  @Test
+  void pendingPayment_stopsTheSend() {
+    shop.attempt(ORDER, TIME_OUT);
+    shop.reconciler = (job, cancellation) -> Outcome.pending("de_1", Duration.ofDays(14));
+
+    shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
+    shop.settle();
+
+    assertThat(shop.bank.requests(ORDER)).isOne();
+    assertThat(shop.state(ORDER)).isEqualTo(WorkState.PENDING);
+  }
+
+  @Test
+  void bulkFinding_sendsOnlyTheJobsThatAreStillUnpaid() {
+    shop.attempt("queued", TIME_OUT);
+    shop.attempt("lost", TIME_OUT);
+    shop.settle();
+    shop.bank.create("queued", shop.work("queued").providerKey(), Bank.Status.PAID);
+
+    assertThat(shop.resolve(Shop.byContract().code("not_found"), Evidence.ruledOut()).changed())
+        .isEqualTo(2);
+    shop.settle();
+
+    assertThat(shop.bank.charges("queued")).isOne();
+    assertThat(shop.bank.charges("lost")).isOne();
+  }
+
+  @Test
+  void retryOfAFinishedJob_findsThePaymentThatAFailoverLost() {
+    shop.attempt(ORDER, DECLINE, PAY);
+    shop.disconnectStandby();
+    shop.retry(shop.byId(ORDER).includingRejected());
+    shop.run();
+    shop.failOver();
+
+    shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
+    shop.retry(shop.byId(ORDER).includingRejected());
+    shop.settle();
+
+    assertThat(shop.bank.charges(ORDER)).isOne();
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
+  }
+
+  @Test
+  void attemptWithoutAnEffect_doesNotUseUpTheCheck() {
+    shop.attempt(ORDER, TIME_OUT, UNAVAILABLE);
+    shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
+    shop.run();
+    assertThat(shop.bank.requests(ORDER)).isEqualTo(2);
+
+    shop.bank.create(ORDER, shop.work(ORDER).providerKey(), Bank.Status.PAID);
+    shop.settle();
+
+    assertThat(shop.bank.charges(ORDER)).isOne();
+  }
+
+  @Test
+  void reconcilerThatThrows_letsTheFindingStand() {
+    shop.reconciler =
+        (job, cancellation) -> {
+          throw new IllegalStateException("the search is down");
+        };
+    shop.attempt(ORDER, TIME_OUT);
+
+    shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
+    shop.run();
+
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
+  }
+
+  @Tag("slow")
+  @Test
+  void reconcilerThatNeverReturns_letsTheFindingStand() {
+    shop.deploy(Shop.contract(RECONCILE_BEFORE_RETRY).leaseDuration(Duration.ofSeconds(10)));
+    var never = new CompletableFuture<Evidence<String>>();
+    var canceled = new CompletableFuture<Void>();
+    shop.attempt(ORDER, TIME_OUT);
+    shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
+    shop.reconciler =
+        (job, cancellation) -> {
+          var registration = cancellation.onCancel(() -> canceled.complete(null));
+          try (registration) {
+            return never.join();
+          }
+        };
+
+    try {
+      shop.run();
+
+      assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
+      assertThat(canceled).succeedsWithin(Payment.TIMEOUT);
+    } finally {
+      never.complete(Outcome.unknown());
+    }
+  }
+}
