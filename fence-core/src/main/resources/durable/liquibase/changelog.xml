@@ -46,6 +46,12 @@
   <changeSet id="V14" author="handoff-fence" dbms="postgresql">
     <sqlFile path="durable/migration/V14__lock_waits.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
   </changeSet>
+  <changeSet id="V15" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V15__copies.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  </changeSet>
+  <changeSet id="V16" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V16__synchronous_confirmation.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  </changeSet>
   <changeSet id="V23" author="handoff-fence" dbms="postgresql">
     <sqlFile path="durable/migration/V23__requested_runs.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
   </changeSet>

@@ -55,6 +55,17 @@ class StatusJoinPlansTest {
     checkEachRole();
     database.execute("ANALYZE");
     checkEachRole();
+    DSL.using(database.owner(), SQLDialect.POSTGRES).transaction(tx -> checkPlainJoin(tx.dsl()));
+  }
+
+  /** A volatile function in the view would keep the planner from merging it into this query. */
+  private void checkPlainJoin(DSLContext tx) {
+    tx.execute("SELECT durable.set_scope('default')");
+    assertFewBuffers(
+        tx,
+        "SELECT w.effect FROM orders o JOIN durable.work_status w"
+            + " ON w.scope = 'default' AND w.contract = 'charge-card' AND w.key = 'order-' || o.id",
+        2 * MAX_BUFFERS_PER_ORDER);
   }
 
   private void checkEachRole() {
@@ -69,12 +80,16 @@ class StatusJoinPlansTest {
         .hasSize(ORDERS)
         .filteredOn(row -> row.get("state") == null)
         .hasSize(1);
+    assertFewBuffers(tx, query, MAX_BUFFERS_PER_ORDER);
+  }
 
+  private static void assertFewBuffers(DSLContext tx, String query, int maxPerOrder) {
+    tx.fetch(query); // the first call of a function reads the catalog
     String plan =
         tx.fetchSingle("EXPLAIN (ANALYZE, BUFFERS, FORMAT YAML) " + query).get(0, String.class);
     List<MatchResult> totals = BUFFERS.matcher(plan).results().limit(2).toList();
     assertThat(totals.stream().mapToInt(total -> Integer.parseInt(total.group(1))).sum())
         .as(plan)
-        .isBetween(ORDERS, ORDERS * MAX_BUFFERS_PER_ORDER);
+        .isBetween(ORDERS, ORDERS * maxPerOrder);
   }
 }

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import dev.handofffence.Effect;
+import dev.handofffence.Evidence;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
@@ -19,12 +20,14 @@ import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.Consequence;
 import dev.handofffence.operator.FailoverView;
+import dev.handofffence.operator.NextStep;
 import dev.handofffence.operator.RecoveryTask;
 import dev.handofffence.operator.RecoveryTask.Kind;
 import dev.handofffence.operator.Settlement;
 import dev.handofffence.operator.SettlementAdmin;
 import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.SettlementResult;
+import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import java.time.Duration;
 import java.time.Instant;
@@ -34,11 +37,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests {@link SettlementAdmin#release}. */
 class ReportReleaseTest {
   private static final AuditInfo AUDIT = AuditInfo.reason("recovering");
-  private static final Instant END = Instant.parse("9999-01-01T00:00:00Z");
 
   @AutoClose private final Shop shop = new Shop();
   private final WorkOperator operator = shop.store.operator();
@@ -88,18 +92,25 @@ class ReportReleaseTest {
   }
 
   @Test
-  void periodMustCoverTheFailover_andTheRefusalSaysHowFar() {
+  void periodMustCoverTheFailover_andEndInThePast() {
     loseAPayout();
     FailoverView failover = operator.failovers().list().get(0);
     Instant from = failover.reportFrom().orElseThrow();
 
     assertRefused(
-        apply(from.plusSeconds(1), END),
+        apply(from.plusSeconds(1), now()),
         Problem.REPORT_PERIOD_TOO_SHORT,
         "failover 1",
         from.toString());
+    assertThatThrownBy(() -> release(apply(from, failover.detectedAt().minusSeconds(1))))
+        .hasMessageContainingAll("DUR143", "ends before failover 1")
+        .message()
+        .as("an end that would pass")
+        .doesNotContainPattern("\\d\\d:\\d\\d");
     assertRefused(
-        apply(from, failover.detectedAt().minusSeconds(1)), Problem.REPORT_PERIOD_TOO_SHORT);
+        apply(from, now().plusSeconds(120), line("lost")),
+        Problem.REPORT_PERIOD_TOO_SHORT,
+        "future");
 
     shop.acknowledgeFailover();
     assertThat(release(apply(Instant.EPOCH, Instant.ofEpochSecond(1))).refused())
@@ -140,7 +151,7 @@ class ReportReleaseTest {
     loseAPayout();
     shop.attempt("other");
     shop.webhook(shop.bank.first("lost"), Shop.Match.BY_REFERENCE);
-    Settlement settlement = Settlement.of(Shop.CONTRACT, Instant.EPOCH, END).inScope(Store.SCOPE);
+    Settlement settlement = Settlement.of(Shop.CONTRACT, Instant.EPOCH, now()).inScope(Store.SCOPE);
     Stream<SettlementLine> lines =
         Stream.of(
             SettlementLine.applied(shop.bank.first("lost").reference),
@@ -193,6 +204,51 @@ class ReportReleaseTest {
     settlements.foreignOperations().forEach(each -> settlements.acknowledge(each, AUDIT));
 
     assertThat(release(report).changed()).isOne();
+  }
+
+  @Test
+  void reportWithOnlyBookedPayments_stopsTheRelease() {
+    shop.attempt("booked");
+    shop.attempt("pending", Reply.ACCEPT);
+    loseAPayout();
+
+    assertRefused(
+        apply(line("booked")),
+        Problem.REPORT_LACKS_PAYMENTS,
+        "pending",
+        shop.work("pending").workId().toString());
+
+    assertThat(release(apply(line("booked"), line("pending"), line("lost"))).changed()).isOne();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+  void deletingTheLinesWithoutAJob_doesNotClearTheRefusal(
+      boolean firstInScope, boolean thenInScope) {
+    shop.attempt("known");
+    loseAPayout();
+    SettlementLine keyless = SettlementLine.applied(shop.bank.first("lost").reference);
+    apply(firstInScope ? Store.SCOPE : null, line("known"), keyless);
+
+    assertRefused(
+        apply(thenInScope ? Store.SCOPE : null, line("known")),
+        Problem.OPERATIONS_WITHOUT_JOB,
+        "1 in all");
+
+    assertThat(release(apply(line("known"), line("lost"))).changed()).isOne();
+  }
+
+  @Test
+  void bulkResolution_isNoWayAroundTheRelease() {
+    shop.attempt("timed-out", Reply.TIME_OUT);
+    loseAPayout();
+
+    CommandResult result =
+        operator.resolve(WorkFilter.all().contract(Shop.CONTRACT), Evidence.ruledOut(), AUDIT);
+
+    assertThat(result.refused()).containsEntry(Problem.RELEASE_REQUIRED, 2L);
+    assertThat(operator.nextStep(shop.view("lost"))).contains(NextStep.RELEASE);
+    assertThat(shop.view("lost").effect()).isEqualTo(Effect.UNKNOWN);
   }
 
   @Test
@@ -259,13 +315,27 @@ class ReportReleaseTest {
   }
 
   private SettlementResult apply(SettlementLine... lines) {
-    return shop.reconcile(false, lines);
+    return apply(Instant.EPOCH, now(), lines);
+  }
+
+  private Instant now() {
+    return Instant.EPOCH.plusSeconds(
+        Long.parseLong(
+            shop.store.database.queryValue(
+                "SELECT extract(epoch FROM clock_timestamp())::bigint + 1")));
   }
 
   private SettlementResult apply(Instant from, Instant to, SettlementLine... lines) {
     return operator
         .settlements()
         .applyReport(Settlement.of(Shop.CONTRACT, from, to), Stream.of(lines), AUDIT);
+  }
+
+  private SettlementResult apply(String scope, SettlementLine... lines) {
+    Settlement all = Settlement.of(Shop.CONTRACT, Instant.EPOCH, now());
+    return operator
+        .settlements()
+        .applyReport(scope == null ? all : all.inScope(scope), Stream.of(lines), AUDIT);
   }
 
   private CommandResult release(SettlementResult report) {

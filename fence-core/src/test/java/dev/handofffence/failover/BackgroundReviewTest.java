@@ -171,8 +171,8 @@ class BackgroundReviewTest {
         .untilAsserted(() -> assertThat(merchant.states(order)).containsExactly(states));
   }
 
-  /** Simulates a copy of the store, which is a failover that the workers cannot clear. */
+  /** Simulates an asynchronous promotion, which the workers cannot confirm. */
   private void failOver() {
-    database.execute("UPDATE durable.server SET table_oid = 1");
+    database.execute("UPDATE durable.server SET timeline = 0");
   }
 }

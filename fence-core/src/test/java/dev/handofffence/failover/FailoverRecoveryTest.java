@@ -88,7 +88,7 @@ class FailoverRecoveryTest {
   @Test
   void cancellationBeforeAWorkerConnects_finishesOnlyJobsThatCouldNotHaveRun() {
     merchant.enqueue("due");
-    merchant.enqueue("scheduled", Duration.ofDays(1));
+    merchant.enqueue("scheduled", Duration.ofDays(2));
     failOver();
     assertThat(merchant.diagnoses()).contains("No worker has connected");
     merchant.cancel("due");

@@ -41,6 +41,7 @@ abstract class ReplicatedStore {
 
   /** Switches to a synchronous standby while two workers with default settings are busy. */
   void switchOverWithDueJobs(int perSafety) {
+    merchant.store.declareSynchronousReplication(true, Merchant.AUDIT);
     set(primary, "synchronous_standby_names = '*'");
     awaitTrue(primary, "SELECT sync_state = 'sync' FROM pg_stat_replication");
     for (ProviderSafety safety : ProviderSafety.values()) {
@@ -78,14 +79,17 @@ abstract class ReplicatedStore {
     for (ProviderSafety safety : ProviderSafety.values()) {
       assertThat(merchant.totalCharges(safety)).isEqualTo(perSafety + 1);
     }
-    assertThat(latest().hasIntactSends()).isTrue();
-    assertFailover(Kind.PROMOTION, false);
+    assertFailover(Kind.PROMOTION, true);
   }
 
   private Merchant deploy() {
     sql(primary, DurableDatabase.script("create-example-roles.sql"));
     sql(primary, "ALTER ROLE " + DurableDatabase.OWNER + " LOGIN");
     WorkStore.of(dataSource(DurableDatabase.OWNER)).roles(DurableDatabase.ROLES).deploy();
+    return newMerchant();
+  }
+
+  Merchant newMerchant() {
     return new Merchant(
         dataSource(DurableDatabase.OWNER),
         dataSource(DurableDatabase.RUNTIME),

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Schedule;
 import dev.handofffence.WorkState;
+import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.testing.PostgresCluster;
@@ -129,6 +130,7 @@ class TimingChangeAfterRestoreTest {
     SERVER.run("psql", "-c", "DROP DATABASE shop (FORCE)");
     SERVER.run("createdb", "--owner=shop", "shop");
     SERVER.run("pg_restore", "--dbname=shop", "shop.dump");
+    merchant.operator.flow().resume(FlowTarget.all(), Merchant.AUDIT);
   }
 
   private void advanceDays(int days) {

@@ -156,7 +156,7 @@ class RowLevelSecurityTest {
                 """))
         .isEqualTo(
             "attempt_rollup backlog_sample callback clock_advance contract durable_schema_history epoch failover failover_answer"
-                + " last_purge provider provider_contract reconciler server server_start shared_count store worker worker_commit");
+                + " home last_purge provider provider_contract reconciler server server_start shared_count store worker worker_commit");
   }
 
   /**

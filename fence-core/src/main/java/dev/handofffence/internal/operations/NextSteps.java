@@ -32,6 +32,9 @@ final class NextSteps {
     } else if (work.effect() == Effect.NO) {
       return refusalsOfRetry(operator, work).isEmpty() ? NextStep.RETRY_OR_CANCEL : NextStep.CANCEL;
     }
+    if (isReleasable(operator, work)) {
+      return NextStep.RELEASE;
+    }
     return switch (work.suspendReason().orElseThrow()) {
       case NOT_FOUND -> NextStep.ASK_PROVIDER;
       case AWAITING_SENDER -> NextStep.AWAIT_SENDER;
@@ -41,7 +44,8 @@ final class NextSteps {
 
   private static @Nullable NextStep whenFinished(WorkOperator operator, WorkView work) {
     if (work.effect() == Effect.UNKNOWN) {
-      return NextStep.RESOLVE;
+      // A finished job needs attention unless its only doubt is a failover.
+      return work.needsAttention() || work.isPurged() ? NextStep.RESOLVE : NextStep.RELEASE;
     } else if (work.hasFailingCall()) {
       return NextStep.FIX_CALLBACK;
     } else if (work.isPurged() || work.state() == WorkState.SUCCEEDED) {
@@ -61,6 +65,11 @@ final class NextSteps {
     return refusals.contains(Problem.NOT_REQUESTED) || refusals.contains(Problem.DEADLINE_PASSED)
         ? NextStep.REPLACE
         : null;
+  }
+
+  private static boolean isReleasable(WorkOperator operator, WorkView work) {
+    WorkFilter job = WorkFilter.byId(work.workId()).scope(work.scope());
+    return operator.dryRun().failovers().release(job, AuditInfo.reason("preview")).changed() > 0;
   }
 
   private static Set<Problem> refusalsOfRetry(WorkOperator operator, WorkView work) {

@@ -1,5 +1,6 @@
 package dev.handofffence.console;
 
+import dev.handofffence.Problem;
 import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.FailoverView;
@@ -105,7 +106,10 @@ final class OverviewAlerts {
             .toList();
     String title = "A database failover or restore may have lost data";
     Html link = context.link("/attention", "Review the failover");
-    if (open.stream().anyMatch(Urgency::isUrgent)) {
+    if (open.stream().anyMatch(FailoverView::isCopy)) {
+      addUrgent(
+          Problem.COPY_DETECTED.message(), Problem.COPY_DETECTED.fix().replace("`", ""), link);
+    } else if (open.stream().anyMatch(Urgency::isUrgent)) {
       addUrgent(title, "Follow the recovery guide before you retry or resolve any job.", link);
     } else if (!open.isEmpty()) {
       addNote(title, link);

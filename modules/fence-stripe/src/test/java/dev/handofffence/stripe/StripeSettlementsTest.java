@@ -292,7 +292,7 @@ class StripeSettlementsTest extends StripeFixture {
 
   private CommandResult release() throws IOException {
     Files.writeString(file, HEADER + "\n" + String.join("\n", rows));
-    return settlements.release(file, Instant.EPOCH, Instant.parse("9999-01-01T00:00:00Z"), AUDIT);
+    return settlements.release(file, Instant.EPOCH, Instant.now().plusSeconds(30), AUDIT);
   }
 
   private String run(WorkContract<String, String> contract, String payload) {

@@ -70,7 +70,7 @@ final class ReplicationSql {
 
   static final Statement UNACKNOWLEDGED =
       Statement.ofRows(
-          select(FAILOVER.FAILOVER_ID, FAILOVER.KIND, FAILOVER.DETECTED_AT)
+          select(FAILOVER.FAILOVER_ID, FAILOVER.KIND, FAILOVER.DETECTED_AT, FAILOVER.IS_COPY)
               .from(FAILOVER)
               .where(FAILOVER.ACKNOWLEDGED_AT.isNull())
               .orderBy(FAILOVER.FAILOVER_ID));

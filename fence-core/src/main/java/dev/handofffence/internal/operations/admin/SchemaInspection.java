@@ -45,6 +45,7 @@ record SchemaInspection(
   static final Set<String> USED_INDIRECTLY =
       Set.of(
           "clock_advance",
+          "home",
           "ordering",
           "pending_callback",
           "pending_unblock",

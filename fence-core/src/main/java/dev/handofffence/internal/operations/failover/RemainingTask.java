@@ -30,7 +30,7 @@ record RemainingTask(Kind kind, Optional<String> contract, long count) implement
     String selection = contract.map(" --contract "::concat).orElse("");
     return switch (kind) {
       case UNRELEASED_JOBS ->
-          "Apply the provider's record with fence settlement apply --release. The same file also releases jobs that were enqueued later."
+          "Apply the provider's record with fence settlement apply --release. An account's file also releases its jobs that were enqueued later."
               + " If the provider keeps no record, run fence failover release"
               + selection
               + " --no-record.";
