@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -16,16 +15,10 @@ import java.util.stream.Collectors;
  * that it lists every operation of its contracts between {@code from} and {@code to}.
  *
  * @param failoverNo the latest failover before the first line was recorded; 0 if there was none
- * @param listsDestination whether it {@linkplain #destinationShownBy shows} an operation of a
- *     provider and account
+ * @param destinations the providers and accounts of which it {@linkplain #destinationShownBy shows}
+ *     an operation
  */
-public record AppliedReport(
-    Instant from, Instant to, int failoverNo, Predicate<String> listsDestination) {
-
-  /** Creates a report that has an operation of every destination. */
-  AppliedReport(Instant from, Instant to, int failoverNo) {
-    this(from, to, failoverNo, destination -> true);
-  }
+public record AppliedReport(Instant from, Instant to, int failoverNo, Set<String> destinations) {
 
   /**
    * How long a report must begin before a failover's <em>loss interval</em>, the period in which
@@ -68,7 +61,7 @@ public record AppliedReport(
         .map(loss -> loss.declared().destination())
         .map(destination -> destination == null ? declared : destination)
         .filter(Objects::nonNull)
-        .allMatch(listsDestination);
+        .allMatch(destinations::contains);
   }
 
   private static Set<String> destinationsOf(List<Request> requests) {

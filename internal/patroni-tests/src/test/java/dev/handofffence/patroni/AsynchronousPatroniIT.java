@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.IntPredicate;
 import org.junit.jupiter.api.Test;
 
-/** With an asynchronous standby, nothing is charged twice, and only a possible loss pages. */
+/** With an asynchronous standby, nothing is charged twice, and every promotion pages. */
 class AsynchronousPatroniIT extends Events {
 
   private static final AuditInfo AUDIT = AuditInfo.reason("rail");
@@ -27,21 +27,21 @@ class AsynchronousPatroniIT extends Events {
   void switchover() throws IOException {
     start(url);
     cluster.switchOver();
-    assertNobodyIsNeeded(shop.judge());
+    assertOneCommandSuffices();
   }
 
   @Test
   void switchoverBehindPgBouncer() throws IOException {
     start(pooledUrl());
     cluster.switchOver();
-    assertNobodyIsNeeded(shop.judge());
+    assertOneCommandSuffices();
   }
 
   @Test
   void postgresIsKilled() throws IOException {
     start(url);
     crash();
-    assertNobodyIsNeeded(shop.judge());
+    assertOneCommandSuffices();
   }
 
   /** This and the next event may lose a commit, so only the provider's records are judged. */
@@ -144,6 +144,18 @@ class AsynchronousPatroniIT extends Events {
         .isNotEmpty();
 
     assertThat(shop.judge().forAnOperator()).isEmpty();
+  }
+
+  /** The workers cannot confirm an asynchronous promotion, even one that has lost nothing. */
+  private void assertOneCommandSuffices() throws IOException {
+    Shop.Outcome outcome = shop.judge();
+    assertThat(outcome.lost()).as("lost orders").isZero();
+    assertThat(outcome.pages()).contains("FenceFailoverDetected");
+
+    shop.operator.failovers().confirmNoDataLoss(outcome.failovers().get(0).id(), AUDIT);
+
+    assertThat(shop.operator.failovers().list()).allMatch(FailoverView::isLossless);
+    assertThat(shop.operator.failovers().ambiguousJobs()).isEmpty();
   }
 
   private void start(String workerUrl) throws IOException {

@@ -15,9 +15,22 @@ public final class SimulatedClock {
 
   private static final String INSTALL =
       """
-      CREATE TABLE public.clock AS SELECT interval '0' AS ahead;
+      CREATE TABLE public.clock AS SELECT interval '0' AS ahead, interval '0' AS set_back;
       CREATE FUNCTION public.clock_ahead() RETURNS interval LANGUAGE plpgsql STABLE SECURITY DEFINER
           AS 'BEGIN RETURN (SELECT ahead FROM public.clock); END';
+      """;
+
+  /**
+   * Moves a server's start back with the clock, but never ahead. A standby then counts as having
+   * run since the test began, and not as a backup that was restored long after its last heartbeat.
+   */
+  private static final String SET_START_BACK =
+      """
+      CREATE FUNCTION public.real_start_time() RETURNS timestamptz LANGUAGE internal STABLE AS 'pg_postmaster_start_time';
+      CREATE FUNCTION public.start_time() RETURNS timestamptz LANGUAGE plpgsql STABLE SECURITY DEFINER
+          AS 'BEGIN RETURN public.real_start_time() + (SELECT set_back FROM public.clock); END';
+      CREATE OR REPLACE FUNCTION pg_catalog.pg_postmaster_start_time() RETURNS timestamptz LANGUAGE sql STABLE
+          AS 'SELECT public.start_time()';
       """;
 
   /** Adds the jumps to a built-in function, whose original remains available in {@code public}. */
@@ -33,7 +46,8 @@ public final class SimulatedClock {
       INSTALL
           + REPLACE.formatted("clock_timestamp", "VOLATILE")
           + REPLACE.formatted("statement_timestamp", "STABLE")
-          + REPLACE.formatted("now", "STABLE");
+          + REPLACE.formatted("now", "STABLE")
+          + SET_START_BACK;
 
   private final DataSource superuser;
   private volatile Duration ahead = Duration.ZERO;
@@ -51,7 +65,9 @@ public final class SimulatedClock {
   /** Jumps ahead. After a failover, a jump of zero lets the new primary catch up. */
   public void advance(Duration time) {
     ahead = ahead.plus(time);
-    execute("UPDATE public.clock SET ahead = '" + ahead + "'");
+    execute(
+        "UPDATE public.clock SET ahead = '%1$s', set_back = least(set_back, '%1$s')"
+            .formatted(ahead));
   }
 
   private void execute(String sql) {

@@ -36,7 +36,7 @@ final class Outage {
   /** Promotes the standby while the application keeps running. */
   private void failOver() {
     // A worker notices a loss only by its own commits. If it has claimed no job since the copy was
-    // made, it must have updated its counter, or it would confirm the failover.
+    // made, it must have updated its counter, or it would not contradict.
     String newUpdates = "durable.worker_commit WHERE committed_at > '" + drill.now() + "'";
     Drill.await().until(() -> drill.count(newUpdates) > 0);
     drill.original.crash();

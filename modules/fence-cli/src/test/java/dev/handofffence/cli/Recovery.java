@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Recovery {
 
-  /** A provider's record, and the period that the operator passes with it. */
-  record Report(List<Operation> lines, @Nullable Instant from, Instant to) {}
+  /** A provider's record, and the period that the operator passes. Null is the right time. */
+  record Report(List<Operation> lines, @Nullable Instant from, @Nullable Instant to) {}
 
   /** The lost enqueues. */
   Runnable enqueues = () -> {};
@@ -68,6 +68,7 @@ final class Recovery {
   private Instant reportFrom = Instant.MAX;
   private Runnable release = () -> {};
   private String settlementCommand = "";
+  private String scopeOption = "";
   private boolean hasLeftDecisions;
 
   Recovery(Drill drill, Path directory) {
@@ -87,6 +88,7 @@ final class Recovery {
             .at("restart the workers", this::restartWorkers)
             .at("nothing is queued", this::waitForTheProvider)
             .adapt("failover list", this::findStartOfReport)
+            .at("`--all-scopes`", () -> scopeOption = " --all-scopes")
             .adapt("settlement apply", this::applyUntilAccepted)
             .adapt("failover release", this::releaseWithoutARecord)
             .at("Wait until the backlog", drill::awaitIdle)
@@ -137,7 +139,7 @@ final class Recovery {
   }
 
   private void applyUntilAccepted(String command) {
-    settlementCommand = command;
+    settlementCommand = command + scopeOption;
     if (!contracts.isEmpty() && wrongReports.stream().noneMatch(this::isAccepted)) {
       applyCompleteRecord();
     }
@@ -186,7 +188,7 @@ final class Recovery {
                     .map(contract -> "--contract " + contract.name())
                     .collect(Collectors.joining(" ")))
             .replaceAll("--from \\S+", "--from " + (report.from == null ? reportFrom : report.from))
-            .replaceAll("--to \\S+", "--to " + report.to));
+            .replaceAll("--to \\S+", "--to " + (report.to == null ? drill.now() : report.to)));
   }
 
   private String line(Operation operation) {

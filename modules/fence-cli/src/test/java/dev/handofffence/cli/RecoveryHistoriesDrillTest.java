@@ -72,7 +72,7 @@ class RecoveryHistoriesDrillTest {
     drill.stopShop();
 
     Instant yesterday = drill.now().minus(DAY);
-    recovery.wrongReports.add(new Report(List.of(), yesterday, drill.now().plus(HOUR)));
+    recovery.wrongReports.add(new Report(List.of(), yesterday, null));
     recover(RESTORE, "DUR143");
   }
 
@@ -88,7 +88,7 @@ class RecoveryHistoriesDrillTest {
     drill.pass(DAY);
 
     recovery.contracts = List.of(PAYOUT, CARD);
-    recovery.wrongReports.add(new Report(List.of(), null, drill.now().plus(HOUR)));
+    recovery.wrongReports.add(new Report(List.of(), null, null));
     recover(RESTORE, "DUR147");
   }
 
@@ -262,11 +262,11 @@ class RecoveryHistoriesDrillTest {
   }
 
   @Test
-  void failoverThatNobodyAcknowledgesForADay_holdsOnlyManualJobs() throws IOException {
+  void failoverThatNobodyAcknowledges_holdsOnlyManualJobsWhileTheKeysLast() throws IOException {
     pay(concat(orders(PAYOUT, "earlier", 1), orders(WALLET, "earlier", 1)));
     drill.order(orders(CARD, "lost", 1), HOUR);
     loseAnHour(FAILOVER);
-    drill.pass(DAY);
+    drill.pass(DAY.dividedBy(2));
     awaitHeartbeat();
 
     List<Order> keyed = orders(WALLET, "new", 1);

@@ -9,9 +9,8 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * Promotes a standby while background workers survive, die or restart. The test knows what was
- * really lost, and checks the library's conclusion. Synchronous replication is declared at random,
- * although the standby is asynchronous. The store must be new, because {@code runOnce} and running
- * jobs would keep the workers from confirming.
+ * really lost. The standby is asynchronous, so the workers must never confirm the failover, even if
+ * synchronous replication is declared.
  */
 record Confirmations(Shop shop) {
 
@@ -68,36 +67,24 @@ record Confirmations(Shop shop) {
         instance.kill();
       }
     }
-    // A newcomer that survives contradicts. Without a synchronous standby, the declaration changes
-    // nothing.
-    boolean isConfirmed = sender != Sender.KNOWN_WORKERS && survivors.equals(known);
-    if (isConfirmed && sender == Sender.NEWCOMER) {
-      orders.stream().filter(Order::isPaid).forEach(it -> it.limits.add(KnownLimit.UNKNOWN_WORKER));
-    }
     shop.failovers.promote("with known workers");
 
-    hear(survivors, /* restarts= */ survivors.isEmpty() || shop.random.nextBoolean(), isConfirmed);
+    hear(survivors, /* restarts= */ survivors.isEmpty() || shop.random.nextBoolean());
     FailoverView failover = shop.failovers.latest();
-    String outcome =
-        "sent by " + sender + ", " + (failover.hasIntactSends() ? "confirmed" : "not confirmed");
-    shop.journal.count("failovers with known workers, " + outcome);
-    if (failover.hasIntactSends() != isConfirmed || failover.acknowledgedAt().isPresent()) {
-      throw shop.journal.abort("a wrong conclusion from the workers: " + outcome + ", " + failover);
+    shop.journal.count("failovers with known workers, sent by " + sender);
+    if (failover.hasIntactSends() || failover.acknowledgedAt().isPresent()) {
+      throw shop.journal.abort("a wrong conclusion from the workers: " + failover);
     }
-    shop.database.clock.advance(Duration.ofMinutes(1)); // ends the wait for the workers
+
     shop.runWorker();
     shop.oracle.check();
-    for (Order order : isConfirmed ? orders : List.<Order>of()) {
-      boolean isAmbiguous = shop.oracle.job(order).orElseThrow().isAmbiguous();
-      shop.journal.require(!isAmbiguous, order, "ambiguous after a confirmation");
-    }
     shop.operator().failovers().acknowledge(failover.id(), Operator.AUDIT);
     shop.store().declareSynchronousReplication(false, AuditInfo.reason("test").actor("olga"));
     shop.hasFaults = true;
   }
 
   /** Lets the survivors answer, one after the other, and gives them time for a conclusion. */
-  private void hear(List<Instance> survivors, boolean restarts, boolean isConfirmed) {
+  private void hear(List<Instance> survivors, boolean restarts) {
     List<Instance> running = new ArrayList<>(survivors);
     if (restarts) {
       shop.journal.count("workers that restarted");
@@ -108,11 +95,7 @@ record Confirmations(Shop shop) {
       Database.await("the answer of " + survivor.name, () -> hasAnswered(survivor));
     }
     shop.database.clock.advance(Duration.ofSeconds(10)); // the delay before a conclusion
-    if (isConfirmed) {
-      Database.await("the conclusion", () -> shop.failovers.latest().hasIntactSends());
-    } else {
-      LockSupport.parkNanos(UPDATE_INTERVAL.toNanos());
-    }
+    LockSupport.parkNanos(UPDATE_INTERVAL.toNanos());
     running.forEach(Instance::stop);
   }
 

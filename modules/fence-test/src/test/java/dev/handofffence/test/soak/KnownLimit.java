@@ -22,10 +22,5 @@ enum KnownLimit {
    * A failover lost an attempt together with every sign of the release that made it, and a release
    * with another endpoint then took over the job.
    */
-  LOST_RELEASE,
-  /**
-   * A worker started, charged the customer and died within the interval that a failover lost. The
-   * other workers lost nothing and confirmed, so the job ran as if for the first time.
-   */
-  UNKNOWN_WORKER
+  LOST_RELEASE
 }

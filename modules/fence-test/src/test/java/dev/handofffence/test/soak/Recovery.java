@@ -60,7 +60,8 @@ record Recovery(Shop shop, Instant lostAfter) {
     List<Order> declined = orders.stream().filter(this::waitsAfterALostDecline).toList();
     try {
       shop.journal.count(
-          "jobs released on a record", settlements.release(report, Operator.AUDIT).changed());
+          "jobs released on a record",
+          settlements.releaseInAllScopes(report, Operator.AUDIT).changed());
     } catch (FenceException e) {
       if (!REFUSALS.contains(e.problem())) {
         throw e;
