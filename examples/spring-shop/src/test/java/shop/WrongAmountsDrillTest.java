@@ -1,13 +1,20 @@
 package shop;
 
+import static dev.handofffence.Effect.NO;
+import static dev.handofffence.Effect.UNKNOWN;
+import static dev.handofffence.Effect.YES;
 import static java.time.ZoneOffset.UTC;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.stripe.param.PaymentIntentCreateParams;
+import com.stripe.param.RefundCreateParams;
+import dev.handofffence.RetryPolicy;
 import dev.handofffence.Schedule;
+import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
+import dev.handofffence.WorkRequest;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FlowAdmin;
 import dev.handofffence.operator.FlowTarget;
@@ -27,6 +34,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -34,8 +42,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Follows docs/operations/runbook.md after a release that has multiplied every amount by 100. The
- * shop's own cancellation makes the refunds, and the records of Stripe decide.
+ * Follows docs/operations/runbook.md after a release that has multiplied every amount by 100, or
+ * has enqueued every payment twice. The records of Stripe decide.
  */
 @Tag("slow")
 @FenceTest
@@ -43,6 +51,8 @@ class WrongAmountsDrillTest {
 
   private static final WorkContract<Long, String> RENEW =
       StripeAccount.contract("renew", Long.class);
+  private static final WorkContract<String, String> REFUND =
+      StripeAccount.contract("refund-copy", String.class);
   private static final AuditInfo AUDIT = AuditInfo.reason("wrong amounts");
   private static final String CARD = "pm_card_visa";
   private static final String DEBIT = "pm_usBankAccount_success";
@@ -140,6 +150,88 @@ class WrongAmountsDrillTest {
             SUBSCRIPTION_PRICE,
             SUBSCRIPTION_PRICE);
     assertThat(stripe.refunds()).hasSize(3);
+  }
+
+  /** The amount identifies an order. Its two copies have reached every pair of stages. */
+  @Test
+  void runbook_keepsOnePaymentOfDuplicateJobs() throws Exception {
+    worker.register(
+        WorkDefinition.of(REFUND)
+            .alwaysAuthorized()
+            .sendWith(
+                shop.bean(StripeAccount.class)
+                    .refund(payment -> RefundCreateParams.builder().setPaymentIntent(payment))));
+    List<Long> amounts = new ArrayList<>();
+    List<WorkRequest<Long, String>> waiting = new ArrayList<>();
+    for (Stage first : Stage.values()) {
+      for (Stage second : Stage.values()) {
+        long cents = 1_000L + amounts.size();
+        amounts.add(cents);
+        enqueueCopy(RENEW.request(cents + "-1", cents), first, waiting);
+        enqueueCopy(RENEW.request(cents + "-2", cents), second, waiting);
+      }
+    }
+    queue.enqueueAllAndCommit(waiting);
+    assertThat(amounts.stream().flatMap(this::copies).map(Work::effect))
+        .filteredOn(UNKNOWN::equals)
+        .hasSize(6);
+
+    flow.pause(FlowTarget.all(), AUDIT);
+    List<Work<Long, String>> others = new ArrayList<>();
+    Comparator<Work<Long, String>> preferred =
+        Comparator.comparing(job -> List.of(YES, UNKNOWN, NO).indexOf(job.effect()));
+    follow(
+        "Duplicate jobs",
+        Map.of(
+            "keep one job: a `YES` if there is one, or else an `UNKNOWN`",
+            () ->
+                amounts.forEach(
+                    cents -> copies(cents).sorted(preferred).skip(1).forEach(others::add)),
+            "Cancel the other jobs",
+            () -> others.forEach(job -> queue.cancel(RENEW, job.key())),
+            "resume",
+            () -> flow.resume(FlowTarget.all(), AUDIT),
+            "Wait until no copy is `UNKNOWN`",
+            () -> {
+              worker.advance(Duration.ofHours(3));
+              assertThat(amounts.stream().flatMap(this::copies).map(Work::effect))
+                  .doesNotContain(UNKNOWN);
+            },
+            "refund all but one",
+            () ->
+                amounts.stream()
+                    .flatMap(cents -> copies(cents).filter(job -> job.effect() == YES).skip(1))
+                    .map(job -> REFUND.request(job.key(), job.reference().orElseThrow()))
+                    .forEach(queue::enqueueAndCommit)));
+    worker.runDue();
+
+    assertThat(amountsKept()).containsExactlyInAnyOrderElementsOf(amounts);
+    assertThat(stripe.refunds()).as("the orders of which both copies had sent").hasSize(4);
+  }
+
+  private enum Stage {
+    PAID,
+    PAID_WITHOUT_AN_ANSWER,
+    WAITING
+  }
+
+  private void enqueueCopy(
+      WorkRequest<Long, String> copy, Stage stage, List<WorkRequest<Long, String>> waiting) {
+    if (stage == Stage.WAITING) {
+      waiting.add(copy);
+      return;
+    }
+    if (stage == Stage.PAID_WITHOUT_AN_ANSWER) {
+      stripe.dropNextResponse();
+    }
+    // The long backoff keeps an unanswered copy ambiguous until the operator arrives.
+    Duration backoff = Duration.ofMinutes(30);
+    queue.enqueueAndCommit(copy.retryPolicy(RetryPolicy.maxAttempts(5).backoff(backoff, backoff)));
+    worker.runDue();
+  }
+
+  private Stream<Work<Long, String>> copies(long cents) {
+    return Stream.of("-1", "-2").map(copy -> queue.find(RENEW, cents + copy).orElseThrow());
   }
 
   /** Performs each action where the section has its phrase. */
