@@ -65,7 +65,8 @@ public interface ScheduleAdmin {
    * @param audit the reason and actor to record
    * @return false if the current period has already run, or an earlier request is still waiting
    * @throws dev.handofffence.FenceException {@link Problem#SCHEDULE_NOT_FOUND} if the schedule does
-   *     not exist
+   *     not exist, or {@link Problem#INVALID_REQUEST} if a calendar schedule's future start
+   *     excludes the current period, which may be a trial or already paid
    */
   boolean runNow(String scope, String name, AuditInfo audit);
 

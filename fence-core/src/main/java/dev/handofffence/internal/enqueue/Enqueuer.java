@@ -57,13 +57,14 @@ public final class Enqueuer {
   }
 
   /**
-   * Enqueues a request that is already {@linkplain #encode encoded}. No codec is called, so the
-   * request is a duplicate only if it has the existing job's fingerprint.
+   * Enqueues requests of one scope that are already {@linkplain #encode encoded}. No codec is
+   * called, so a request is a duplicate only if it has the existing job's fingerprint. If one
+   * cannot be enqueued, others may have been, so the caller must roll back.
    */
-  public EnqueueResult enqueue(Connection transaction, NewWork job) throws SQLException {
-    List<NewWork> jobs = List.of(job);
+  public List<EnqueueResult> enqueue(Connection transaction, List<NewWork> jobs)
+      throws SQLException {
     EnqueueCall call = new EnqueueCall(store, EnqueueSql.CALLER_TRANSACTION, jobs);
-    return inOrder(jobs, call.comparingOnlyFingerprints().run(transaction)).get(0);
+    return inOrder(jobs, call.comparingOnlyFingerprints().run(transaction));
   }
 
   /**

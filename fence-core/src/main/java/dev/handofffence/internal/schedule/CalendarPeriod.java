@@ -4,10 +4,15 @@ import java.time.DayOfWeek;
 import java.time.LocalDate;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.ChronoUnit;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** A day, an ISO week or a month. It has no time zone, so its label survives a change of zone. */
 record CalendarPeriod(ChronoUnit unit, LocalDate firstDay) {
+  private static final Pattern MONTH = Pattern.compile("\\d{4}-\\d\\d");
+  private static final Pattern WEEK = Pattern.compile("\\d{4}-W\\d\\d");
+  private static final Pattern DAY = Pattern.compile("\\d{4}-\\d\\d-\\d\\d");
+
   static CalendarPeriod containing(ChronoUnit unit, LocalDate day) {
     return new CalendarPeriod(
         unit,
@@ -25,13 +30,13 @@ record CalendarPeriod(ChronoUnit unit, LocalDate firstDay) {
   static @Nullable CalendarPeriod parse(@Nullable String label) {
     if (label == null) {
       return null;
-    } else if (label.matches("\\d{4}-\\d\\d")) {
+    } else if (MONTH.matcher(label).matches()) {
       return new CalendarPeriod(ChronoUnit.MONTHS, LocalDate.parse(label + "-01"));
-    } else if (label.matches("\\d{4}-W\\d\\d")) {
+    } else if (WEEK.matcher(label).matches()) {
       return new CalendarPeriod(
           ChronoUnit.WEEKS, LocalDate.parse(label + "-1", DateTimeFormatter.ISO_WEEK_DATE));
     }
-    return label.matches("\\d{4}-\\d\\d-\\d\\d")
+    return DAY.matcher(label).matches()
         ? new CalendarPeriod(ChronoUnit.DAYS, LocalDate.parse(label))
         : null;
   }

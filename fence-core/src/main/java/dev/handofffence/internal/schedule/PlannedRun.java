@@ -11,7 +11,18 @@ import java.time.Instant;
  *     local time when the clocks go back, so its label is in UTC.
  */
 public record PlannedRun(Instant at, String label) {
+  private static final String ADDITIONAL = "now-";
+
   static PlannedRun of(Instant at) {
     return new PlannedRun(at, at.toString());
+  }
+
+  /** Returns the run that an operator has added to a cron or interval schedule. */
+  static PlannedRun additional(Instant requestedAt) {
+    return new PlannedRun(requestedAt, ADDITIONAL + requestedAt);
+  }
+
+  boolean isAdditional() {
+    return label.startsWith(ADDITIONAL);
   }
 }

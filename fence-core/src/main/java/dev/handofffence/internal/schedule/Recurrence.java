@@ -140,6 +140,15 @@ public final class Recurrence {
     return next(run.at().isBefore(changedAt) ? changedAt : run.at());
   }
 
+  /**
+   * Whether a run must not wait behind a backlog of other schedules, because the next one follows
+   * within an hour, or because a delay would skip it.
+   */
+  boolean isUrgent(PlannedRun run, Schedule.CatchUp catchUp) {
+    return catchUp == Schedule.CatchUp.NONE
+        || (calendar == null && next(run.at()).at().isBefore(run.at().plus(Duration.ofHours(1))));
+  }
+
   /** Returns the calendar rule or cron expression, or the interval in ISO 8601 format. */
   public String expression() {
     return expression;

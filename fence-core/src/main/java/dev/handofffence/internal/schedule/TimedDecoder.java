@@ -1,19 +1,13 @@
 package dev.handofffence.internal.schedule;
 
-import dev.handofffence.FenceException;
-import dev.handofffence.Problem;
-import dev.handofffence.WorkContract;
-import dev.handofffence.internal.store.WorkReader;
+import dev.handofffence.internal.schedule.StoredPayload.Call;
 import dev.handofffence.internal.thread.Threads;
 import dev.handofffence.internal.validation.Arguments;
-import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Decodes the payloads of schedules on other threads, because a codec or an upgrade may never
@@ -25,8 +19,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class TimedDecoder {
   static final int MAX_STUCK = 5;
-
-  private record Call(String contractVersion, ByteBuffer payload) {}
 
   private final Map<Call, Thread> stuck = new ConcurrentHashMap<>();
   private final Duration timeout;
@@ -40,48 +32,53 @@ final class TimedDecoder {
   }
 
   /**
-   * Like {@link WorkReader#payload}, but a timeout or an {@link Error} also causes {@code
-   * CONTRACT_UNAVAILABLE}.
+   * Decodes payloads in order on one thread. Afterward, at least the first one {@linkplain
+   * StoredPayload#isDone is done}.
+   *
+   * @param budget the time after which no further payload is started
    */
-  <P> P decode(WorkContract<P, ?> contract, String version, String format, byte[] payload) {
-    Call call = new Call(contract.name() + "/" + version, ByteBuffer.wrap(payload));
+  void decode(List<? extends StoredPayload<?>> payloads, Duration budget) {
     stuck.values().removeIf(thread -> !thread.isAlive());
-    if (stuck.containsKey(call) || countStuck(call.contractVersion) >= MAX_STUCK) {
-      throw unreadable("an earlier call of its codec has not returned", new TimeoutException());
+    for (StoredPayload<?> payload : payloads) {
+      Call call = payload.call();
+      if (stuck.containsKey(call) || countStuck(call.contractVersion()) >= MAX_STUCK) {
+        payload.fail("an earlier call of its codec has not returned", new TimeoutException());
+      }
     }
-    CompletableFuture<P> result = new CompletableFuture<>();
-    Thread thread =
-        Threads.start(
-            "schedule-payload",
-            () -> {
-              try {
-                result.complete(WorkReader.payload(contract, version, format, payload));
-              } catch (RuntimeException | Error e) {
-                result.completeExceptionally(e);
-              }
-            });
-    if (!Threads.join(thread, timeout)) {
-      stuck.put(call, thread);
-      TimeoutException location = new TimeoutException();
-      location.setStackTrace(thread.getStackTrace());
-      throw unreadable("its codec did not return within " + Arguments.format(timeout), location);
+    List<? extends StoredPayload<?>> open =
+        payloads.stream().filter(payload -> !payload.isDone()).toList();
+    if (open.isEmpty()) {
+      return;
     }
-    try {
-      return result.join();
-    } catch (CompletionException e) {
-      throw e.getCause() instanceof FenceException known
-          ? known
-          : unreadable("its codec failed", e.getCause());
+    Thread thread = Threads.start("schedule-payload", () -> decodeInOrder(open, budget));
+    if (!Threads.join(thread, timeout.plus(budget))) {
+      open.stream()
+          .filter(payload -> !payload.isDone())
+          .findFirst()
+          .ifPresent(payload -> abandon(payload, thread));
     }
+  }
+
+  private static void decodeInOrder(List<? extends StoredPayload<?>> payloads, Duration budget) {
+    long startedAt = System.nanoTime();
+    for (StoredPayload<?> payload : payloads) {
+      payload.decode();
+      if (System.nanoTime() - startedAt >= budget.toNanos()) {
+        return;
+      }
+    }
+  }
+
+  private void abandon(StoredPayload<?> payload, Thread thread) {
+    stuck.put(payload.call(), thread);
+    TimeoutException location = new TimeoutException();
+    location.setStackTrace(thread.getStackTrace());
+    payload.fail("its codec did not return within " + Arguments.format(timeout), location);
   }
 
   private long countStuck(String contractVersion) {
     return stuck.keySet().stream()
-        .filter(call -> call.contractVersion.equals(contractVersion))
+        .filter(call -> call.contractVersion().equals(contractVersion))
         .count();
-  }
-
-  private static FenceException unreadable(String detail, @Nullable Throwable cause) {
-    return new FenceException(Problem.CONTRACT_UNAVAILABLE, detail, cause);
   }
 }

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.schedule;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
@@ -7,7 +8,9 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.fixture.Store;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class TimedDecoderTest {
@@ -40,8 +43,30 @@ class TimedDecoderTest {
         .until(() -> decode("1", "plan-0").equals("new"));
   }
 
-  private String decode(String version, String payload) throws Exception {
+  @Test
+  @Tag("slow")
+  void stuckCall_failsOnlyItsPayload_andLeavesTheLaterOnesOpen() throws Exception {
+    var payloads = List.of(stored("3", "first"), stored("1", "stuck"), stored("3", "last"));
+
+    try {
+      new TimedDecoder(Duration.ofMillis(500)).decode(payloads, Duration.ofSeconds(2));
+
+      assertThat(payloads.get(0).request("key").payload()).isEqualTo("first");
+      assertThatThrownBy(() -> payloads.get(1).request("key")).hasMessageContaining(TIMED_OUT);
+      assertThat(payloads.get(2).isDone()).isFalse();
+    } finally {
+      upgraded.complete("new");
+    }
+  }
+
+  private String decode(String version, String text) throws Exception {
+    StoredPayload<String> payload = stored(version, text);
+    decoder.decode(List.of(payload), Duration.ZERO);
+    return payload.request("key").payload();
+  }
+
+  private StoredPayload<String> stored(String version, String text) throws Exception {
     var codec = contract.payloadCodec();
-    return decoder.decode(contract, version, codec.format(), codec.encode(payload));
+    return new StoredPayload<>(contract, version, codec.format(), codec.encode(text));
   }
 }
