@@ -1,10 +1,8 @@
 package dev.handofffence.cli;
 
-import dev.handofffence.operator.LookupView;
 import dev.handofffence.operator.WorkView;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -26,10 +24,6 @@ final class WorkListCommand extends StoreCommand {
   private static final List<String> IF_THEY_FIT =
       List.of("note", "changed", "attempt", "due", "description");
 
-  private static final String ALL =
-      "key, scope, contract, state, effect, code, note, attempt, changed, due, lastLookup,"
-          + " lookupResult, providerKey, id, description";
-
   @Mixin private FilterOptions filters;
 
   @Option(
@@ -44,53 +38,25 @@ final class WorkListCommand extends StoreCommand {
       paramLabel = "NAME",
       split = ",",
       description = {
-        "The table's columns, out of " + ALL + ".",
+        "The table's columns, out of " + JobColumns.NAMES + ".",
         "Default: the first six, and others that fit into " + MAX_WIDTH + " characters.",
-        "JSON always has all of them."
+        "JSON has all of them, but the amount and currency only if you name one."
       })
   private @Nullable List<String> columns;
 
   @Override
   public Integer call() {
-    if (columns != null && !List.of(ALL.split(", ")).containsAll(columns)) {
-      throw usageError("--columns accepts only " + ALL + ".");
-    }
-    List<WorkView> matches =
-        list(
-            filters,
-            limit,
-            raiseLimitOr(limit, "add a filter such as --scope, --state or --key-prefix"));
-    Rows jobs = rows(matches, operator().descriptions(matches));
+    List<String> wanted = new ArrayList<>(asJson ? JobColumns.ALL : IF_THEY_FIT);
+    // Without the keys of an encrypted store, amounts cannot be read, but the list must work.
+    wanted.removeAll(List.of("amount", "currency"));
+    wanted.addAll(columns == null ? List.of() : JobColumns.check(this, columns));
+    List<WorkView> matches = list(filters, limit, raiseLimitOr(limit, "use fence work export"));
+    Rows jobs = JobColumns.read(operator(), matches, wanted);
     if (asJson) {
       jobs.print(out(), true);
     } else {
       jobs.printTable(out(), columns != null ? columns : jobs.fit(ALWAYS, IF_THEY_FIT, MAX_WIDTH));
     }
     return searchExitCode(!jobs.isEmpty(), filters);
-  }
-
-  private static Rows rows(List<WorkView> jobs, Map<UUID, String> descriptions) {
-    Rows rows = new Rows();
-    for (WorkView work : jobs) {
-      rows.row()
-          .with("key", work.key())
-          .with("scope", work.scope())
-          .with("contract", work.contract())
-          .with("state", work.status())
-          .with("effect", work.effect())
-          .with("code", work.code())
-          .with("note", work.isReversed() ? "reversed" : null)
-          // If the store has no attempt, leave the cell blank. A failover may have lost the record
-          // of one, so 0 could wrongly suggest that the job never ran.
-          .with("attempt", work.lastAttempt() == 0 ? null : work.lastAttempt())
-          .with("changed", work.changedAt())
-          .with("due", work.dueAt().or(work::nextLookupAt))
-          .with("lastLookup", work.lastLookup().map(LookupView::endedAt))
-          .with("lookupResult", work.lastLookup().map(LookupView::result))
-          .with("providerKey", work.providerKey())
-          .with("id", work.workId())
-          .with("description", descriptions.get(work.workId()));
-    }
-    return rows;
   }
 }
