@@ -33,6 +33,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -236,6 +237,50 @@ class ReportReleaseTest {
         "1 in all");
 
     assertThat(release(apply(line("known"), line("lost"))).changed()).isOne();
+  }
+
+  @Test
+  void futurePayoutsThatBecomeDueBeforeTheRecovery_waitForTheRecord() {
+    List<String> payouts = List.of("brought-forward", "unsent");
+    payouts.forEach(order -> shop.enqueue(order, request -> request.delay(Duration.ofDays(3))));
+    shop.disconnectStandby();
+    operator.reschedule(WorkFilter.byKey("brought-forward"), Instant.EPOCH, AUDIT);
+    shop.runLater();
+    shop.failOver();
+    shop.run();
+    assertThat(shop.view("unsent").repeatUntil()).isEmpty();
+    shop.advance(Duration.ofDays(3));
+    shop.settle();
+    assertThat(payouts).map(shop.bank::requests).containsExactly(1, 0);
+
+    assertThat(release(apply(line("brought-forward"))).changed()).isOne();
+    shop.settle();
+
+    assertThat(payouts).map(shop.bank::requests).containsOnly(1);
+    assertThat(payouts).map(shop::state).containsOnly(SUCCEEDED);
+  }
+
+  @Test
+  void futurePayoutThatBecomesDueAfterTheAcknowledgment_needsNoRelease() {
+    shop.enqueue("later", request -> request.delay(Duration.ofDays(3)));
+    shop.disconnectStandby();
+    shop.failOver();
+    shop.run();
+    shop.acknowledgeFailover();
+
+    shop.advance(Duration.ofDays(3));
+    shop.settle();
+
+    assertThat(shop.state("later")).isEqualTo(SUCCEEDED);
+  }
+
+  @Test
+  void correctingAWrongProviderKey_clearsTheRefusal() {
+    loseAPayout();
+    assertRefused(
+        apply(line("lost").providerKey(UUID.randomUUID())), Problem.OPERATIONS_WITHOUT_JOB);
+
+    assertThat(release(apply(line("lost"))).changed()).isOne();
   }
 
   @Test

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.WorkQueue;
 import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.FlowTarget;
+import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.store.DatabaseRoles;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.testing.PostgresCluster;
@@ -54,6 +56,9 @@ class HandoffGuideTest {
     server.run("pg_dump", "--dbname=shop", "--username=shop", "--format=custom", "--file=dump");
     server.run("pg_restore", "--dbname=restored", "--exit-on-error", "dump");
     store("restored").rotateEpoch(AuditInfo.reason("restore").actor("olga"));
+    WorkOperator.of(server.dataSource("restored", "shop"))
+        .flow()
+        .resume(FlowTarget.all(), AuditInfo.reason("restore").actor("olga"));
 
     assertOnlyTheAuthorizedSellerIsPaid("restored", "toys");
     new Sellers(connect("restored", "shop_runtime"), "books").revoke(1);
