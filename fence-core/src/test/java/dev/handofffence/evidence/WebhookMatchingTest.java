@@ -224,6 +224,9 @@ class WebhookMatchingTest {
       assertThat(shop.webhook(operation, match) == OutcomeStatus.NOT_FOUND)
           .isEqualTo(operation.order.equals(alice.order));
     }
+    if (safety == PROVIDER_KEYED) { // a decline so soon after the failover does not end its loss
+      shop.store.operator().failovers().release(Shop.byContract(), Payment.AUDIT);
+    }
     shop.acknowledgeFailover();
 
     assertThat(shop.bank.charges("42/bob")).isZero();

@@ -60,6 +60,10 @@ class ProviderBooksTest {
     assertThat(wrong).as("jobs that had a false NO, or stayed unknown").isEmpty();
     assertThat(falseYes).as("jobs with a false YES").hasSizeLessThanOrEqualTo(MAX_FALSE_YES);
     // A ledger that always said "unknown" would pass the checks above.
-    assertThat(decidedByAPerson).as("jobs that needed a person").isLessThan(HISTORIES * 35 / 100);
+    // A return needs a person if its success has no reference, so mixed naming needs more.
+    int percent = naming == Naming.MIXED ? 38 : 30;
+    assertThat(decidedByAPerson)
+        .as("jobs that needed a person")
+        .isLessThan(HISTORIES * percent / 100);
   }
 }
