@@ -23,6 +23,11 @@ import org.jspecify.annotations.Nullable;
  * <p>The checker collects {@linkplain Fact facts} from the store, the application's ledger and the
  * test's {@link Observations}. It then applies each {@link Rule} to one job at a time. The rules
  * assume that the test changes neither provider limits nor the timing of schedules.
+ *
+ * <p>A checker that shares code with the library could share its bugs, so this module is built
+ * first. Each rule quotes its requirement of the protocol, and accepts data that a restore, a late
+ * outcome or a command could explain. The checker does not see intermediate versions of a row.
+ * {@code PlantedFaultTest} validates it by mutation.
  */
 public final class HistoryChecker {
 
