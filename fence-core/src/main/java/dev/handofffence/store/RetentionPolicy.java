@@ -27,7 +27,18 @@ public sealed interface RetentionPolicy permits DefaultRetentionPolicy {
   Duration MAX_TTL = Duration.ofDays(36_500);
 
   /**
-   * {@return a policy that removes succeeded, failed and canceled jobs}
+   * {@return a policy that purges finished jobs, and keeps their keys for {@link #MAX_TTL}} A
+   * repeated request thus stays a duplicate.
+   *
+   * @param work as for {@link #of(Duration, Duration)}
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the duration is out of range
+   */
+  static RetentionPolicy of(Duration work) {
+    return of(work, MAX_TTL);
+  }
+
+  /**
+   * {@return a policy that purges finished jobs, and later removes their keys}
    *
    * @param work how long a finished job is kept after its last history entry; at least one hour. A
    *     worker's record is kept for the same time after its last heartbeat

@@ -3,8 +3,10 @@ package dev.handofffence.cli;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.store.RetentionPolicy;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
+import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -20,6 +22,18 @@ class RetentionCommandTest {
     assertThat(retention("--contract-key-ttl ping=7d").err()).contains("key TTL must be longer");
     assertThat(retention("--contract-key-ttl ping=7d --contract-work-ttl ping=1h").out())
         .contains("0");
+  }
+
+  @Test
+  void keys_areKeptUnlessTheirLifetimeIsSet() {
+    shell.init();
+
+    retention("");
+    retention("--key-ttl 400d");
+
+    assertThat(shell.fence("audit", "export", "--from", "1d", "--to", "2999-01-01T00:00:00Z").out())
+        .containsOnlyOnce("keys=" + RetentionPolicy.MAX_TTL)
+        .containsOnlyOnce("keys=" + Duration.ofDays(400));
   }
 
   @Test

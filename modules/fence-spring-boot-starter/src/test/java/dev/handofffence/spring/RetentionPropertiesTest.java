@@ -27,8 +27,8 @@ class RetentionPropertiesTest {
 
     assertThat(policy)
         .isEqualTo(
-            RetentionPolicy.of(ofDays(30), ofDays(400))
-                .forContract("send-mail", RetentionPolicy.of(ofDays(1), ofDays(400)))
+            RetentionPolicy.of(ofDays(30))
+                .forContract("send-mail", RetentionPolicy.of(ofDays(1)))
                 .forContract("billing.charge", RetentionPolicy.of(ofDays(30), ofDays(800))));
   }
 }
