@@ -85,6 +85,8 @@ class AddedFieldTest {
 
     runOld();
     assertThat(store.operator().list(WorkFilter.all(), 1)).isEmpty();
+    assertThat(store.database.queryValue("SELECT error FROM durable.schedule"))
+        .contains("DUR109", "Plain.discount", "@JsonAlias");
     runNew();
 
     assertThat(charged).containsExactly(7_500L);

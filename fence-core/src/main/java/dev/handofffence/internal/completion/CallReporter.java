@@ -78,7 +78,12 @@ public final class CallReporter {
     String label = label();
     String message =
         "Job %s (%s): %s call %d failed and will be retried: %s"
-            .formatted(call.workId(), call.contract(), label, call.attempt(), error.summary());
+            .formatted(
+                call.workId(),
+                call.contract(),
+                label,
+                call.attempt(),
+                error.summaryFor(call.workId()));
     config.failures().warn(LOG, call.contract() + " " + label, message, error);
     config.listener().onCallFailed(call.with(null, label, /* hasFailed= */ true, error, 0));
     ErrorSql.Entry entry =
