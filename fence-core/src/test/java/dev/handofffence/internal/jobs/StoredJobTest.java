@@ -150,7 +150,9 @@ class StoredJobTest {
     failOver();
 
     Declaration loss = new MemoryJob(read()).ledger().requests().openLosses().get(0).declared();
-    assertThat(loss.destination() + " " + loss.safety() + " " + loss.window()).isEqualTo(expected);
+    Duration window =
+        loss.windowStart() == null ? null : Duration.between(loss.windowStart(), loss.windowEnd());
+    assertThat(loss.destination() + " " + loss.safety() + " " + window).isEqualTo(expected);
   }
 
   @Test
