@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -24,6 +25,8 @@ public final class PublicApi {
 
   private static final Path SNAPSHOT = Path.of("src/test/resources/public-api.txt");
 
+  private static final Path RELEASED = SNAPSHOT.resolveSibling("released-api.txt");
+
   private final Path classes;
 
   private PublicApi(Path classes) {
@@ -31,8 +34,9 @@ public final class PublicApi {
   }
 
   /**
-   * Fails if the API breaks the {@link ApiRules} or differs from the snapshot. {@code
-   * -Dfence.docs.write=true} updates the snapshot, but does not waive the rules.
+   * Fails if the API breaks the {@link ApiRules}, has lost something of the last release that the
+   * changelog does not name, or differs from the snapshot. {@code -Dfence.docs.write=true} updates
+   * the snapshot, but waives nothing else.
    *
    * @param exported one class from each exported package of the module under test
    */
@@ -48,6 +52,7 @@ public final class PublicApi {
           "The public API breaks its conventions:\n" + String.join("\n", violations));
     }
     String actual = text(types);
+    requireUpgradeSteps(actual);
     if (Boolean.getBoolean("fence.docs.write")) {
       Files.createDirectories(SNAPSHOT.getParent());
       Files.writeString(SNAPSHOT, actual);
@@ -69,6 +74,24 @@ public final class PublicApi {
         .flatMap(new PublicApi(classes)::typesOf)
         .filter(PublicApi::isVisible)
         .toList();
+  }
+
+  private static void requireUpgradeSteps(String actual) throws IOException {
+    Path changelog =
+        Stream.iterate(Path.of("").toAbsolutePath(), Objects::nonNull, Path::getParent)
+            .map(directory -> directory.resolve("CHANGELOG.md"))
+            .filter(Files::exists)
+            .findFirst()
+            .orElseThrow();
+    List<String> removals =
+        ReleasedApi.unexplainedRemovals(
+            Files.readString(RELEASED), actual, Files.readString(changelog));
+    if (!removals.isEmpty()) {
+      throw new AssertionError(
+          "Released API has disappeared or changed. Restore it or, if users gain, give the upgrade step"
+              + " under the latest schema version in CHANGELOG.md. Name each of these in backticks: "
+              + removals);
+    }
   }
 
   private static String difference(String marker, String text, String other) {
