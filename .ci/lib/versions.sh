@@ -1,5 +1,7 @@
 # The versions that the steps test in addition to those of pom.xml. A test compares them with the table in docs/operations/setup.md.
 
+previous_release=6734b5036 # the commit of the previous schema version
+
 oldest_jooq=3.19.8
 oldest_jooq_plugin=3.19.19
 oldest_flyway=10.10.0

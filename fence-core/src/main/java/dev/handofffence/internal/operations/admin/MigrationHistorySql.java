@@ -6,6 +6,8 @@ import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.resultQuery;
 import static org.jooq.impl.DSL.select;
 
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import dev.handofffence.internal.sql.RoundTrip;
 import dev.handofffence.internal.sql.Statement;
 import java.sql.Connection;
@@ -14,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import javax.sql.DataSource;
 import org.jooq.Field;
+import org.jooq.Name;
 
 /** The Flyway history table that records the library's migrations. */
 record MigrationHistorySql(String schema, String table) {
@@ -87,11 +90,25 @@ record MigrationHistorySql(String schema, String table) {
         .or(() -> storeExists ? Optional.empty() : Optional.of(DEFAULT));
   }
 
+  /** Refuses a store that no release has created. */
+  static FenceException unknown(String cause) {
+    return new FenceException(
+        Problem.SCHEMA_INCONSISTENT,
+        "The store was not migrated, because "
+            + cause
+            + ". An edited script or a development build has created it. Do not repair the history,"
+            + " because the schema would still differ. Keep using the library that created it");
+  }
+
+  Name qualifiedName() {
+    return name(schema, table);
+  }
+
   private boolean listsFirstMigration(Connection connection) throws SQLException {
     Statement query =
         Statement.ofRows(
             select(VERSION)
-                .from(name(schema, table))
+                .from(qualifiedName())
                 .where(VERSION.eq(inline("1")))
                 .and(DESCRIPTION.eq(inline(FIRST_MIGRATION))));
     return !RoundTrip.query(connection, query).isEmpty();

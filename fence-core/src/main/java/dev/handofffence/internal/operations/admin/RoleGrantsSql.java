@@ -11,10 +11,6 @@ import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.store.DatabaseRoles;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -25,7 +21,6 @@ import org.jooq.impl.SQLDataType;
 /** Runs {@code db/roles/grant-roles.sql}, passing the role names as transaction-local settings. */
 final class RoleGrantsSql {
   private static final String OPERATION = "Granting the roles (no privileges were changed)";
-  private static final String RESOURCE = "/durable/roles/grant-roles.sql";
   private static final Param<String> DISPATCHER = param("dispatcher", SQLDataType.VARCHAR);
   private static final Param<String> RUNTIME = param("runtime", SQLDataType.VARCHAR);
   private static final Param<String> OPERATOR = param("operator", SQLDataType.VARCHAR);
@@ -80,16 +75,7 @@ final class RoleGrantsSql {
   }
 
   private static String readScript() {
-    try (InputStream script = RoleGrantsSql.class.getResourceAsStream(RESOURCE)) {
-      if (script == null) {
-        throw new IllegalStateException("Missing class path resource " + RESOURCE);
-      }
-      // Script adds the semicolons between statements, so the file's last one is removed.
-      return new String(script.readAllBytes(), StandardCharsets.UTF_8)
-          .strip()
-          .replaceFirst(";$", "");
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    // Script adds the semicolons between statements, so the file's last one is removed.
+    return Bundled.read("roles/grant-roles.sql").strip().replaceFirst(";$", "");
   }
 }

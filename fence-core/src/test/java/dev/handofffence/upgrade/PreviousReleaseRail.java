@@ -1,0 +1,153 @@
+package dev.handofffence.upgrade;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.joining;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.handofffence.Effect;
+import dev.handofffence.fixture.ChildJvm;
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.testing.PostgresCluster;
+import dev.handofffence.worker.Worker;
+import java.io.File;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import java.util.zip.GZIPOutputStream;
+import org.jooq.DSLContext;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Runs the real library of the previous release. Run with {@code .ci/check upgrade}, which builds
+ * it and names its classes in the property {@code fence.rail.previous}.
+ */
+@Timeout(900)
+class PreviousReleaseRail {
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
+
+  @AutoClose
+  private final PostgresCluster server =
+      PostgresCluster.startPrimary(Map.of("fsync", "off", "max_connections", "200"));
+
+  private String url;
+  private DSLContext db;
+
+  @BeforeEach
+  void createRoles() {
+    server.run("createdb", "shop");
+    url = server.jdbcUrl("shop", "postgres");
+    db = DSL.using(server.dataSource("shop", "postgres"), SQLDialect.POSTGRES);
+    db.connection(
+        c -> c.createStatement().execute(DurableDatabase.script("create-example-roles.sql")));
+  }
+
+  @ParameterizedTest(name = "encrypted: {0}")
+  @ValueSource(booleans = {false, true})
+  void rollingUpgradeAndRollback_payEachOrderOnce(boolean isEncrypted) {
+    String encrypted = String.valueOf(isEncrypted);
+    try (ChildJvm old = previous(ShopServer.class, url, encrypted, "true")) {
+      assertThat(old.next()).isEqualTo("paying");
+      int oldVersion = count("SELECT schema_version FROM durable.store");
+
+      try (ChildJvm upgraded = ChildJvm.start(ShopServer.class, url, encrypted, "false")) {
+        assertThat(upgraded.next()).isEqualTo("paying");
+        assertThat(count("SELECT schema_version FROM durable.store")).isGreaterThan(oldVersion);
+        awaitPayments();
+        stop(old);
+        awaitPayments();
+
+        try (ChildJvm rolledBack = previous(ShopServer.class, url, encrypted, "false")) {
+          assertThat(rolledBack.next()).isEqualTo("paying");
+          awaitPayments();
+          stop(upgraded);
+          awaitPayments();
+          stop(rolledBack);
+        }
+      }
+    }
+
+    try (Shop shop = new Shop(url, isEncrypted)) {
+      int jobs = count("SELECT count(*) FROM durable.work");
+      try (Worker last = shop.worker().start()) {
+        await().atMost(TIMEOUT).until(() -> count("SELECT count(*) FROM callbacks") >= jobs);
+        assertThat(last.drain(TIMEOUT)).isTrue();
+      }
+      assertThat(count("SELECT count(*) FROM books")).isEqualTo(jobs);
+      assertThat(count("SELECT count(DISTINCT job_key) FROM books")).isEqualTo(jobs);
+      assertThat(count("SELECT count(*) FROM callbacks WHERE effect = 'YES'")).isEqualTo(jobs);
+      assertThat(shop.operator.list(WorkFilter.all().effect(Effect.UNKNOWN), 10)).isEmpty();
+      assertThat(shop.operator.conflicts()).isEmpty();
+      assertThat(Shop.store(url).check()).isEmpty();
+    }
+  }
+
+  /** Also leaves the files that {@link StoredFormatsTest} needs for that release in the target. */
+  @ParameterizedTest(name = "encrypted: {0}")
+  @ValueSource(booleans = {false, true})
+  void storeOfThePreviousLibrary_readsTheSame(boolean isEncrypted) throws IOException {
+    List<String> description;
+    try (ChildJvm old = previous(ShopHistory.class, url, String.valueOf(isEncrypted))) {
+      description = Stream.generate(old::next).takeWhile(line -> !line.equals("end")).toList();
+    }
+    Path folder =
+        Files.createDirectories(Path.of("target/released", isEncrypted ? "encrypted" : "plain"));
+    Files.write(folder.resolve("description.txt"), description);
+    try (OutputStream out =
+        new GZIPOutputStream(Files.newOutputStream(folder.resolve("store.sql.gz")))) {
+      // Removes the commands of psql, and a setting that PostgreSQL 16 lacks.
+      String dump =
+          server
+              .run("pg_dump", "--dbname=shop", "--inserts")
+              .replaceAll("(?m)^(\\\\(un)?restrict|SET transaction_timeout).*\n", "");
+      out.write(("-- " + Instant.now() + "\n" + dump).getBytes(UTF_8));
+    }
+
+    Shop.store(url).deploy();
+
+    try (Shop shop = new Shop(url, isEncrypted)) {
+      assertThat(ShopHistory.describe(shop)).isNotEmpty().isEqualTo(description);
+    }
+  }
+
+  private static void stop(ChildJvm instance) {
+    instance.send("stop");
+    assertThat(instance.next())
+        .as(() -> String.join("\n", instance.output()))
+        .isEqualTo("healthy, 0 failed checkouts");
+  }
+
+  private void awaitPayments() {
+    int target = count("SELECT count(*) FROM books") + 30;
+    await().atMost(TIMEOUT).until(() -> count("SELECT count(*) FROM books") >= target);
+  }
+
+  private int count(String query) {
+    return db.fetchSingle(query).get(0, Integer.class);
+  }
+
+  /** Replaces this library, so that the previous one does not find the new migrations. */
+  private static ChildJvm previous(Class<?> main, String... arguments) {
+    String library =
+        Objects.requireNonNull(System.getProperty("fence.rail.previous"), "Run .ci/check upgrade");
+    String others =
+        Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, -1))
+            .filter(entry -> !entry.matches(".*fence-(core|generated).target.(classes|.*\\.jar)"))
+            .collect(joining(File.pathSeparator));
+    return ChildJvm.startOn(library + File.pathSeparator + others, main, arguments);
+  }
+}
