@@ -110,6 +110,21 @@ class AccountChangeTest extends StripeFixture {
     assertThat(run(REFUND, "paid", "pi_4").effect()).isEqualTo(Effect.NO);
   }
 
+  /** The fixture's definitions for holds still use the former account. */
+  @Test
+  void hold_canBeCapturedOnlyBeforeTheChange() {
+    run(HOLD, "captured", CARD); // pi_6
+    run(HOLD, "missed", CARD); // pi_7
+    assertThat(run(CAPTURE, "captured", "pi_6").effect()).isEqualTo(Effect.YES);
+
+    worker.register(define(CAPTURE, newAccount.capture(id -> id)));
+    worker.register(define(CANCEL, newAccount.cancellation(id -> id)));
+
+    assertThat(List.of(run(CAPTURE, "missed", "pi_7"), run(CANCEL, "missed", "pi_7")))
+        .extracting(job -> job.effect() + " " + job.code().orElseThrow())
+        .containsOnly("NO resource_missing");
+  }
+
   private Work<String, String> run(WorkContract<String, String> type, String key, String payload) {
     return worker.run(type.request(key, payload).retryPolicy(SLOW_RETRIES));
   }
