@@ -4,10 +4,12 @@ import static java.time.Duration.ofDays;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.store.RetentionPolicy;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.context.properties.bind.Binder;
-import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
+import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.env.StandardEnvironment;
 
 class RetentionPropertiesTest {
 
@@ -19,11 +21,16 @@ class RetentionPropertiesTest {
             "fence.retention.contracts.send-mail.work-ttl", "1d",
             "fence.retention.contracts[billing.charge].key-ttl", "800d");
 
+    var environment = new StandardEnvironment();
+    environment
+        .getPropertySources()
+        .addFirst(new MapPropertySource("test", Map.copyOf(properties)));
+
     RetentionPolicy policy =
-        new Binder(new MapConfigurationPropertySource(properties))
+        Binder.get(environment)
             .bind("fence.retention", FenceProperties.Retention.class)
             .get()
-            .policy();
+            .policy(NamedSettings.RETENTION.bind(environment, List.of()));
 
     assertThat(policy)
         .isEqualTo(
