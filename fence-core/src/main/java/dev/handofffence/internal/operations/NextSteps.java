@@ -26,7 +26,13 @@ final class NextSteps {
     if (work.state().isTerminal()) {
       return whenFinished(operator, work);
     } else if (!work.needsAttention()) {
-      return work.effect() == Effect.UNKNOWN ? NextStep.WAIT : null;
+      if (work.effect() != Effect.UNKNOWN) {
+        return null;
+      }
+      // After a failover, a job that needs an operator stays ready until a worker reviews it.
+      return work.state() == WorkState.READY && isReleasable(operator, work)
+          ? NextStep.RELEASE
+          : NextStep.WAIT;
     } else if (work.status() != DisplayStatus.NEEDS_DECISION) {
       return NextStep.FIX_OR_CANCEL;
     } else if (work.effect() == Effect.NO) {
@@ -69,7 +75,8 @@ final class NextSteps {
 
   private static boolean isReleasable(WorkOperator operator, WorkView work) {
     WorkFilter job = WorkFilter.byId(work.workId()).scope(work.scope());
-    return operator.dryRun().failovers().release(job, AuditInfo.reason("preview")).changed() > 0;
+    return !operator.failovers().list().isEmpty()
+        && operator.dryRun().failovers().release(job, AuditInfo.reason("preview")).changed() > 0;
   }
 
   private static Set<Problem> refusalsOfRetry(WorkOperator operator, WorkView work) {

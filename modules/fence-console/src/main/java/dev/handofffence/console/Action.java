@@ -163,9 +163,23 @@ enum Action {
         value);
   }
 
-  /** Whether this is a reschedule without a valid start time. */
-  boolean lacksTime(String runAt) {
-    return this == RESCHEDULE && parseTime(runAt).isEmpty();
+  /** Refuses a reschedule without a future start time. A mistyped year would send the job now. */
+  void requireTime(String runAt) {
+    if (this != RESCHEDULE) {
+      return;
+    }
+    Instant time =
+        parseTime(runAt)
+            .orElseThrow(
+                () ->
+                    Refusal.ofInput(
+                        "Nothing was changed: enter the new start time in UTC, such as 2030-01-31T09:00."));
+    Instant now = Instant.now();
+    if (time.isBefore(now)) {
+      throw Refusal.ofInput(
+          "Nothing was changed: %s is in the past, and it is now %s. To send at once, choose a retry."
+              .formatted(Labels.time(time), Labels.time(now)));
+    }
   }
 
   private static Optional<Instant> parseTime(String text) {

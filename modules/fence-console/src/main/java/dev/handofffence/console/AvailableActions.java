@@ -136,6 +136,10 @@ final class AvailableActions {
           work.status().isInProgress()
               ? "It could repeat the effect."
               : "It could repeat the effect, so record the outcome first.";
+      case EFFECT_CONFIRMED ->
+          work.effect() == Effect.YES
+              ? problem.message()
+              : "A success has been reported and is disputed, so record the outcome first.";
       default -> problem.message();
     };
   }

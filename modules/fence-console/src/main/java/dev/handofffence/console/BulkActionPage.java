@@ -2,12 +2,18 @@ package dev.handofffence.console;
 
 import dev.handofffence.Problem;
 import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.RecordedCommand;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkRevision;
 import dev.handofffence.operator.WorkView;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Applies an action to several jobs in two steps. First, the user previews the action on the
@@ -22,6 +28,9 @@ final class BulkActionPage implements Submission {
    */
   private static final String ROW_FIELD_PREFIX = "row.";
 
+  /** How many matches are examined to name some of the refused jobs. */
+  private static final int MAX_EXAMINED = 100;
+
   private final PageContext context;
   private final SearchCriteria criteria;
   private final ActionInput input;
@@ -32,14 +41,17 @@ final class BulkActionPage implements Submission {
     this.input = ActionInput.forSeveralJobs(context.request());
   }
 
-  static Html checkbox(WorkView work) {
+  static Html checkbox(PageContext context, WorkView work) {
+    boolean isSelected =
+        context.request().method().equals("POST")
+            && !context.field(ROW_FIELD_PREFIX + work.workId()).isEmpty();
     return Html.of(
         "<input type=\"checkbox\" form=\"actions\" name=\"{}\" value=\"{}\" aria-label=\"Select {}\"{}>",
         ROW_FIELD_PREFIX + work.workId(),
         PreviewedJobs.encode(
             List.of(WorkRevision.of(work.scope(), work.workId(), work.revision()))),
         work.key(),
-        Action.anyMayApplyTo(work) ? Html.EMPTY : Html.of(" disabled"));
+        !Action.anyMayApplyTo(work) ? " disabled" : isSelected ? " checked" : "");
   }
 
   static boolean isRowField(String name) {
@@ -55,19 +67,21 @@ final class BulkActionPage implements Submission {
   }
 
   /**
-   * Renders the form that applies an action to the selected jobs or to all matches of a filter. The
-   * button for all matches is left out for an empty search, and for a search by key. The operator
-   * API refuses a command for a key that several jobs share, so the user must select the rows.
+   * Renders the form that applies an action to the selected jobs or to all matches of a search.
+   *
+   * @param offersAllMatches false if the user must select the rows
    */
-  Html form(WorkFilter filter) {
+  Html form(boolean offersAllMatches) {
+    String chosen = context.request().method().equals("POST") ? context.field("action") : "";
     List<Html> actions =
         Arrays.stream(Action.values())
             .map(
                 action ->
                     Html.of(
                         "<label class=\"choice\"><input type=\"radio\" name=\"action\" value=\"{}\""
-                            + " required> {}</label>\n",
+                            + " required{}> {}</label>\n",
                         action.value(),
+                        action.value().equals(chosen) ? " checked" : "",
                         action.bulkLabel()))
             .toList();
     return Html.of(
@@ -80,14 +94,13 @@ final class BulkActionPage implements Submission {
         </form>
         """,
         context.path("/work"),
-        criteria.hidden(),
+        List.of(criteria.hidden(), Html.hidden(SearchPage.position(context))),
         context.token(subject()),
         actions,
-        Action.timeField(""),
-        ActionInput.checkbox(ActionInput.INCLUDE_CANCELED, "Also retry canceled jobs"),
-        ActionInput.checkbox(
-            ActionInput.INCLUDE_REJECTED, "Also retry jobs that the provider rejected"),
-        criteria.isEmpty() || filter.key().isPresent()
+        Action.timeField(input.runAt()),
+        input.checkbox(ActionInput.INCLUDE_CANCELED, "Also retry canceled jobs"),
+        input.checkbox(ActionInput.INCLUDE_REJECTED, "Also retry jobs that the provider rejected"),
+        criteria.isEmpty() || !offersAllMatches
             ? Html.EMPTY
             : Html.of("<button class=\"all-matches\">Preview all matches</button>"));
   }
@@ -98,87 +111,68 @@ final class BulkActionPage implements Submission {
   }
 
   @Override
-  public ConsoleResponse preview(ConfirmationPage page) {
+  public String back() {
+    return criteria.url(context, "/work");
+  }
+
+  @Override
+  public Optional<ConsoleResponse> formAgain(int status, Html message) {
+    return Optional.of(new SearchPage(context).show(status, message).keptInHistory());
+  }
+
+  @Override
+  public Plan preview() {
     Action action = Action.of(context.field("action"));
     // Only the "Preview selected jobs" button submits the "rows" parameter.
     boolean isSelection = criteria.isEmpty() || !context.field("rows").isEmpty();
-    if (action.lacksTime(input.runAt())) {
-      return result(400, Layout.messageBox("bad", ErrorPage.TIME_REQUIRED));
-    } else if (isSelection && selectedRows().isEmpty()) {
-      return result(400, Layout.messageBox("bad", "Select at least one job."));
+    action.requireTime(input.runAt());
+    if (isSelection && selectedRows().isEmpty()) {
+      throw Refusal.ofInput("Select at least one job.");
     } else if (!isSelection && action == Action.APPLIED) {
-      return result(
-          400,
-          Layout.messageBox(
-              "bad",
-              "A search cannot show that effects happened. Select the jobs that you have checked with the provider,"
-                  + " or check its settlement report with fence settlement apply."));
+      throw Refusal.ofInput(
+          "A search cannot show that effects happened. Select the jobs that you have checked with the provider,"
+              + " or check its settlement report with fence settlement apply.");
     }
     WorkFilter filter = isSelection ? WorkFilter.exactly(selectedRows()) : criteria.filter(context);
     CommandResult dryRun =
         action.execute(context.operator().dryRun(), filter, input, context.previewAudit());
-    String jobs = PreviewedJobs.encode(dryRun.preview().jobs());
-    if (jobs.isEmpty()) {
-      return page.unavailable(search(), "0 jobs would change.", refused(dryRun));
-    } else if (jobs.length() > PreviewedJobs.MAX_LENGTH) {
-      return page.unavailable(
-          search(),
-          "Too many jobs to confirm here. Narrow the search or use the command line.",
-          Html.EMPTY);
+    JobsPreview jobs = new JobsPreview(context, dryRun, unchanged(filter, dryRun));
+    if (dryRun.preview().jobs().isEmpty()) {
+      throw Refusal.ofState("0 jobs would change.", jobs.refused());
     }
     Html details =
         Html.of(
             "{}{}",
-            new JobsPreview(context, dryRun).render(),
+            jobs.render(),
             Layout.details(isSelection ? Html.EMPTY : criteria.describe(), input.describe(action)));
-    return page.offer(
-        search(), action.plan(action.bulkLabel(), dryRun.preview(), details).pin("jobs", jobs));
+    return PreviewedJobs.pin(action.plan(action.bulkLabel(), dryRun.preview(), details), dryRun);
+  }
+
+  /** Returns the selected jobs, or those of the newest matches, that the dry run has left out. */
+  private List<UUID> unchanged(WorkFilter filter, CommandResult dryRun) {
+    if (dryRun.refused().isEmpty()) {
+      return List.of();
+    }
+    Set<UUID> changed =
+        dryRun.preview().jobs().stream().map(WorkRevision::workId).collect(Collectors.toSet());
+    Stream<UUID> selected =
+        filter.jobs().isPresent()
+            ? filter.jobs().get().stream().map(WorkRevision::workId)
+            : context.operator().search(filter, MAX_EXAMINED, null).jobs().stream()
+                .map(WorkView::workId);
+    return selected.filter(id -> !changed.contains(id)).toList();
   }
 
   @Override
-  public ConsoleResponse execute() {
-    WorkFilter previewed = WorkFilter.exactly(PreviewedJobs.decode(context.field("jobs")));
-    CommandResult result =
-        Action.of(context.field("action"))
-            .execute(context.operator(), previewed, input, context.audit());
-    return result(
-        200,
-        Html.of(
-            "{}{}",
-            Layout.messageBox(
-                "good", Labels.count(result.changed(), "job changed", "jobs changed")),
-            refused(result)));
+  public Map<Problem, Long> execute() {
+    return Action.of(context.field("action"))
+        .execute(context.operator(), PreviewedJobs.filter(context), input, context.audit())
+        .refused();
   }
 
-  private ConsoleResponse result(int status, Html content) {
-    return context.page(
-        status,
-        "/work",
-        status == 200 ? "Done" : "Nothing to confirm",
-        Html.of("{}<p>{}</p>", content, context.link(search(), "Back to the search")));
-  }
-
-  private String search() {
-    return "/work?" + criteria.query();
-  }
-
-  /** Renders how many jobs a command refused to change, with one row per reason. */
-  static Html refused(CommandResult result) {
-    if (result.refused().isEmpty()) {
-      return Html.EMPTY;
-    }
-    return Layout.table(
-        "Refused jobs",
-        List.of("Refused jobs", "Reason", "Fix", "Code"),
-        result.refused().entrySet().stream().map(BulkActionPage::row).toList());
-  }
-
-  private static List<Object> row(Map.Entry<Problem, Long> refused) {
-    Problem problem = refused.getKey();
-    return List.of(
-        Labels.count(refused.getValue(), "job", "jobs"),
-        problem.message(),
-        Labels.fix(problem),
-        problem.code());
+  @Override
+  public Result result(List<RecordedCommand> changes, Map<Problem, Long> refused) {
+    return PreviewedJobs.result(
+        context, changes, refused, Labels.count(changes.size(), "job changed.", "jobs changed."));
   }
 }

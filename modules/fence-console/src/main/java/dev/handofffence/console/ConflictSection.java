@@ -1,12 +1,15 @@
 package dev.handofffence.console;
 
 import dev.handofffence.Effect;
+import dev.handofffence.Problem;
+import dev.handofffence.operator.RecordedCommand;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkFilter;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /** The part of the job page that shows open conflicts, and how to close them. */
 final class ConflictSection implements Submission {
@@ -56,7 +59,9 @@ final class ConflictSection implements Submission {
                         "job",
                         conflict.work().workId().toString(),
                         "number",
-                        String.valueOf(conflict.number()))),
+                        String.valueOf(conflict.number()),
+                        "kind",
+                        Labels.lower(conflict.kind()))),
                 Html.button("acknowledge", "Acknowledge")));
   }
 
@@ -65,7 +70,8 @@ final class ConflictSection implements Submission {
       return Html.of("{}", RESOLVE_FIRST);
     } else if (conflict.kind() != WorkConflict.Kind.REJECTED_EFFECT) {
       return Html.of(
-          "Check with the provider and correct the effect if necessary, for example with a refund, then acknowledge the conflict. The job's state does not change.");
+          "{} Then acknowledge the conflict. The job's state does not change.",
+          Labels.advice(conflict.kind()));
     }
     return Html.of(
         """
@@ -81,44 +87,56 @@ final class ConflictSection implements Submission {
    * for this conflict.
    */
   private static String subject(WorkConflict conflict) {
-    return subject(conflict.work().workId(), conflict.number());
+    return subject(conflict.work().workId(), conflict.number(), Labels.lower(conflict.kind()));
   }
 
-  private static String subject(Object job, Object number) {
-    return "conflict " + job + " " + number;
+  private static String subject(Object job, Object number, String kind) {
+    return "conflict " + job + " " + number + " " + kind;
   }
 
   @Override
   public String subject() {
-    return subject(context.field("job"), context.field("number"));
+    return subject(context.field("job"), context.field("number"), context.field("kind"));
   }
 
   @Override
-  public ConsoleResponse preview(ConfirmationPage page) {
-    String job = WorkPage.PATH + context.field("job");
-    List<WorkConflict> conflicts = submitted();
-    if (conflicts.isEmpty()) {
-      return page.unavailable(job, "The conflict is already closed.", Html.EMPTY);
-    } else if (conflicts.get(0).isResolutionRequired()) {
-      return page.unavailable(job, RESOLVE_FIRST, Html.EMPTY);
+  public String back() {
+    return WorkFilter.parseId(context.field("job"))
+        .map(id -> WorkPage.PATH + id)
+        .orElse("/attention");
+  }
+
+  @Override
+  public Plan preview() {
+    WorkConflict conflict =
+        submitted().stream()
+            .findAny()
+            .orElseThrow(() -> Refusal.ofState("The conflict is already closed."));
+    if (conflict.isResolutionRequired()) {
+      throw Refusal.ofState(RESOLVE_FIRST);
     }
-    return page.offer(
-        job,
-        Plan.harmless(
+    return Plan.harmless(
             "Acknowledge",
             Html.of(
                 "<p>The conflict is no longer listed as a problem. The job does not change, and nothing is sent.</p>{}",
                 Layout.details(
-                    Layout.detail("Job", context.link(conflicts.get(0).work())),
-                    conflicts.stream()
-                        .map(each -> Layout.detail("Conflict", Labels.conflict(each.kind())))
-                        .toList()))));
+                    Layout.detail("Job", context.link(conflict.work())),
+                    Layout.detail("Conflict", Labels.conflict(conflict.kind())),
+                    conflict.reference().map(id -> Layout.detail("Reference", Labels.code(id))),
+                    Layout.detail("Do first", Labels.advice(conflict.kind())))))
+        .inScopes(Stream.of(conflict.work().scope()))
+        .boundTo(conflict.recordedAt(), conflict.work().effect());
   }
 
   @Override
-  public ConsoleResponse execute() {
+  public Map<Problem, Long> execute() {
     submitted().forEach(conflict -> context.operator().acknowledge(conflict, context.audit()));
-    return ConsoleResponse.redirect(context.path(WorkPage.PATH + context.field("job")) + "?done=1");
+    return Map.of();
+  }
+
+  @Override
+  public Result result(List<RecordedCommand> changes, Map<Problem, Long> refused) {
+    return Result.ofOneChange(changes, "Conflict acknowledged.");
   }
 
   private List<WorkConflict> submitted() {

@@ -1,7 +1,6 @@
 package dev.handofffence.console;
 
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -59,10 +58,23 @@ public final class ConsoleResponse {
     return body;
   }
 
-  /** Returns a copy that the browser reloads after a delay. */
-  ConsoleResponse refreshingAfter(Duration delay) {
+  /** Returns a copy that may run the one script {@link AutoRefresh#SCRIPT}. */
+  ConsoleResponse allowingAutoRefresh() {
+    String name = "Content-Security-Policy";
+    return with(name, headers.get(name) + "; script-src " + AutoRefresh.SOURCE);
+  }
+
+  /**
+   * Returns a copy that the browser may keep for its Back button. It would otherwise ask to submit
+   * the form again that has led to this page.
+   */
+  ConsoleResponse keptInHistory() {
+    return with("Cache-Control", "private, no-cache");
+  }
+
+  private ConsoleResponse with(String header, String value) {
     Map<String, String> all = new LinkedHashMap<>(headers);
-    all.put("Refresh", String.valueOf(delay.toSeconds()));
+    all.put(header, value);
     return new ConsoleResponse(status, all, body, refusal);
   }
 

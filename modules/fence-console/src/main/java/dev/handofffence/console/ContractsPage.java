@@ -67,10 +67,9 @@ final class ContractsPage {
           number == 0
               ? Html.of("<span class=\"none\">0</span>")
               : Html.of(
-                  "<a class=\"{}\" href=\"{}?{}\">{}</a>",
+                  "<a class=\"{}\" href=\"{}\">{}</a>",
                   state == DisplayStatus.NEEDS_DECISION ? "state urgent" : "",
-                  context.path("/work"),
-                  SearchCriteria.of(contract, state, "").query(),
+                  context.path(SearchCriteria.of(contract, state, "").url(context, "/work")),
                   Labels.count(number)));
     }
     return cells;

@@ -5,12 +5,14 @@ import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.LookupView;
 import dev.handofffence.operator.NextStep;
+import dev.handofffence.operator.OutcomeView;
 import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.WorkContent;
 import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkView;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
@@ -40,7 +42,7 @@ record EffectSection(
         """
     <section class="effect {}"><h2>Did the effect happen? <strong>{}</strong></h2>
     <p>{} {}</p>
-    <dl><dt>State</dt><dd class="situation">{} {} {}</dd>{}{}{}{}{}</dl></section>
+    <dl><dt>State</dt><dd class="situation">{} {} {}</dd>{}{}{}{}{}{}</dl></section>
     """,
         Labels.lower(work.effect()),
         Labels.capitalized(work.effect()),
@@ -60,7 +62,19 @@ record EffectSection(
             .map(time -> Layout.detail("Next lookup", Labels.timestamp(time))),
         Layout.detail("Provider key", Labels.code(work.providerKey())),
         details.reference().map(reference -> Layout.detail("Reference", Labels.code(reference))),
+        otherOperations(),
         result());
+  }
+
+  /** Renders the further operations that were reported as applied, such as a second charge. */
+  private List<Html> otherOperations() {
+    return details.outcomes().stream()
+        .filter(outcome -> outcome.kind() == OutcomeView.Kind.APPLIED)
+        .flatMap(outcome -> outcome.reference().stream())
+        .distinct()
+        .filter(reference -> !details.reference().orElse(reference).equals(reference))
+        .map(reference -> Layout.detail("Also reported as applied", Labels.code(reference)))
+        .toList();
   }
 
   private static Html lastLookup(LookupView lookup) {

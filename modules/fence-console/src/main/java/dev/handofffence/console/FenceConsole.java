@@ -47,8 +47,8 @@ public sealed interface FenceConsole permits DefaultFenceConsole {
   FenceConsole viewer(DataSource dataSource);
 
   /**
-   * Sets the secret that signs the CSRF tokens in the console's forms. All processes that serve the
-   * same console must use the same secret. Default: a random secret.
+   * Sets the secret that signs the console's forms, and encrypts the searches in its URLs. All
+   * processes that serve the same console must use the same secret. Default: a random secret.
    *
    * @param secret at least 32 random bytes
    * @return a copy with this secret

@@ -12,11 +12,24 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Function;
 
-/** Shows what the dry run of a command has found: the jobs, and what would happen to them. */
-record JobsPreview(PageContext context, CommandResult dryRun) {
+/**
+ * Shows what the dry run of a command has found: the jobs, and what would happen to them.
+ *
+ * @param unchanged some of the selected jobs that would not change
+ */
+record JobsPreview(PageContext context, CommandResult dryRun, List<UUID> unchanged) {
 
   private static final int MAX_ROWS = 10;
+
+  JobsPreview(PageContext context, CommandResult dryRun) {
+    this(context, dryRun, List.of());
+  }
+
+  Html refused() {
+    return new RefusedJobs(context).render(dryRun.refused(), unchanged);
+  }
 
   Html render() {
     List<WorkRevision> all = dryRun.preview().jobs();
@@ -35,7 +48,7 @@ record JobsPreview(PageContext context, CommandResult dryRun) {
         Labels.providerKeys(dryRun.preview().providerKeys()),
         all.size() > MAX_ROWS ? groups() : Html.EMPTY,
         table(shown),
-        BulkActionPage.refused(dryRun));
+        refused());
   }
 
   /**
@@ -91,6 +104,7 @@ record JobsPreview(PageContext context, CommandResult dryRun) {
   private Html table(List<WorkView> jobs) {
     Map<UUID, String> descriptions = context.descriptions(jobs);
     boolean showsScopes = context.showsScopes();
+    Function<WorkView, Html> links = context.links(jobs);
     return Layout.table(
         "Jobs that would change",
         List.of("Key", "Job type", "State", "Effect so far", "Details"),
@@ -98,16 +112,23 @@ record JobsPreview(PageContext context, CommandResult dryRun) {
             .map(
                 job ->
                     List.<Object>of(
-                        Html.of("{}{}", context.link(job), Labels.scope(job.scope(), showsScopes)),
+                        Html.of("{}{}", links.apply(job), Labels.scope(job.scope(), showsScopes)),
                         job.contract(),
                         Labels.status(job),
                         Labels.effect(job.effect()),
                         Html.of(
-                            "{}{}{}{}",
+                            "{}{}{}{}{}",
                             Optional.ofNullable(descriptions.get(job.workId()))
                                 .map(
                                     text -> Html.of("<span class=\"description\">{}</span>", text)),
                             Labels.outcomeCode(job),
+                            job.dueAt()
+                                .filter(due -> job.state() == WorkState.READY)
+                                .map(
+                                    due ->
+                                        Html.of(
+                                            "<span class=\"why\">Currently due at {}</span>",
+                                            Labels.timestamp(due))),
                             Labels.attemptError(job),
                             Labels.lastLookup(job))))
             .toList());

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** The table of the Jobs page. An explanation that several rows share appears once, above it. */
@@ -32,6 +33,7 @@ final class JobsTable {
   private final PageContext context;
   private final List<WorkView> jobs;
   private final boolean showsScopes;
+  private final Function<WorkView, Html> links;
   private final Set<Cause> sharedCauses = new HashSet<>();
 
   /**
@@ -44,6 +46,7 @@ final class JobsTable {
     this.context = context;
     this.jobs = jobs;
     this.showsScopes = showsScopes;
+    this.links = context.links(jobs);
     jobs.stream()
         .filter(work -> work.status() != DisplayStatus.RUNNING && !isConfirmed(work))
         .collect(Collectors.groupingBy(Cause::new))
@@ -154,8 +157,8 @@ final class JobsTable {
     return List.of(
         Html.of(
             "<div class=\"job\">{}<div>{}{}</div></div>",
-            context.canOperate() ? BulkActionPage.checkbox(work) : Html.EMPTY,
-            context.link(work),
+            context.canOperate() ? BulkActionPage.checkbox(context, work) : Html.EMPTY,
+            links.apply(work),
             Labels.scope(work.scope(), showsScopes)),
         work.contract(),
         Labels.status(work),

@@ -63,9 +63,7 @@ final class Layout {
         base,
         base,
         TABS.stream().map(entry -> link(base, entry, tab)).toList(),
-        request.path().equals("/work") && request.method().equals("GET")
-            ? Html.EMPTY
-            : search(request),
+        title.equals(SearchPage.TITLE) ? Html.EMPTY : search(request),
         request.user().name(),
         title,
         content);
@@ -75,11 +73,13 @@ final class Layout {
   private static Html search(ConsoleRequest request) {
     return Html.of(
         """
-        <form class="find" method="get" action="{}/work" role="search">
+        <form class="find" action="{}{}" method="post" role="search">{}
         <input type="search" name="q" aria-label="Search" placeholder="Search" title="{}" required>
         <button>Find</button></form>
         """,
         request.basePath(),
+        SearchPage.FORM,
+        Html.hidden(request.formFields()),
         searchHint(request));
   }
 

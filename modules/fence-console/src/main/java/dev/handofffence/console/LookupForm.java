@@ -1,6 +1,8 @@
 package dev.handofffence.console;
 
+import dev.handofffence.Problem;
 import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.RecordedCommand;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkView;
 import java.util.List;
@@ -19,9 +21,7 @@ record LookupForm(PageContext context) implements Submission {
         context.canOperate()
             && work.nextLookupAt().isPresent()
             && dryRun(WorkFilter.byId(work.workId()).scope(work.scope())).changed() > 0;
-    return isAvailable
-        ? form(new SearchCriteria(Map.of(SearchCriteria.KEY, work.workId().toString())), "this job")
-        : Html.EMPTY;
+    return isAvailable ? form(SearchCriteria.of(work), "this job") : Html.EMPTY;
   }
 
   /**
@@ -54,36 +54,41 @@ record LookupForm(PageContext context) implements Submission {
     return subject(criteria());
   }
 
+  /** If the search names one job, its page redirects to that job. */
   @Override
-  public ConsoleResponse preview(ConfirmationPage page) {
+  public String back() {
+    return criteria().url(context, "/work");
+  }
+
+  @Override
+  public Plan preview() {
     CommandResult dryRun = dryRun(criteria().filter(context));
+    JobsPreview jobs = new JobsPreview(context, dryRun);
     if (dryRun.changed() == 0) {
-      return page.unavailable(
-          jobsPath(), "No matching job can be looked up now.", BulkActionPage.refused(dryRun));
+      throw Refusal.ofState("No matching job can be looked up now.", jobs.refused());
     }
-    return page.offer(
-        jobsPath(),
+    return PreviewedJobs.pin(
         Plan.harmless(
             LABEL,
             Html.of(
                 "{}<p>The reconciler asks the provider now instead of at the planned time. Its answer counts like that of any other lookup.</p>",
-                new JobsPreview(context, dryRun).render())));
+                jobs.render())),
+        dryRun);
   }
 
   @Override
-  public ConsoleResponse execute() {
-    CommandResult result =
-        context.operator().retryCalls(criteria().filter(context), context.audit());
-    return context.page(
-        "/work",
-        LABEL,
-        Html.of(
-            "{}{}<p>Lookups need a running worker, and wait for pauses and limits. {}</p>",
-            Layout.messageBox(
-                result.refused().isEmpty() ? "good" : "bad",
-                Labels.count(result.changed(), "lookup is due now", "lookups are due now")),
-            BulkActionPage.refused(result),
-            context.link(jobsPath(), "See the results")));
+  public Map<Problem, Long> execute() {
+    return context.operator().retryCalls(PreviewedJobs.filter(context), context.audit()).refused();
+  }
+
+  @Override
+  public Result result(List<RecordedCommand> changes, Map<Problem, Long> refused) {
+    return PreviewedJobs.result(
+        context,
+        changes,
+        refused,
+        Labels.count(changes.size(), "lookup is due now.", "lookups are due now.")
+            + " Lookups need a running worker, and wait for pauses and limits.");
   }
 
   private CommandResult dryRun(WorkFilter filter) {
@@ -92,12 +97,5 @@ record LookupForm(PageContext context) implements Submission {
 
   private SearchCriteria criteria() {
     return SearchCriteria.of(context.request());
-  }
-
-  /**
-   * Returns the path of the submitted search. If it names one job, it redirects to that job's page.
-   */
-  private String jobsPath() {
-    return "/work?" + criteria().query();
   }
 }

@@ -1,17 +1,20 @@
 package dev.handofffence.console;
 
 import dev.handofffence.Effect;
+import dev.handofffence.operator.ConflictGroups;
 import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.FailoverView;
-import dev.handofffence.operator.ForeignOperation;
 import dev.handofffence.operator.PauseView;
-import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkCount;
+import dev.handofffence.operator.WorkerView;
 import dev.handofffence.operator.WorkerView.State;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -41,7 +44,6 @@ final class NeedsAttentionPage {
     List<WorkCount> counts = context.operator().counts();
     addFailovers();
     addConflicts();
-    addForeignOperations();
     addJobs(
         "Finished with an unknown effect",
         "Check with the provider, then record the outcome.",
@@ -155,19 +157,27 @@ final class NeedsAttentionPage {
 
   /** Renders the size of a group as a link to its jobs. */
   static Html link(PageContext context, WorkCount count) {
-    // Unless the status already says that the jobs need attention, the search must ask for that. It
-    // would otherwise also find jobs with the same status that continue by themselves.
-    boolean needsFlag = count.needsAttention() && count.status() != DisplayStatus.NEEDS_DECISION;
+    // The search has every condition of the group, or it would find the jobs of other groups too.
+    // Only the status "needs decision" already says whether its jobs need attention.
+    String attention = count.needsAttention() ? "yes" : "no";
     return context.link(
-        "/work?"
-            + SearchCriteria.of(count.contract(), count.status(), count.code().orElse(""))
-                .with(SearchCriteria.EFFECT, Labels.lower(count.effect()))
-                .with(SearchCriteria.ATTENTION, needsFlag ? "yes" : "")
-                .query(),
+        SearchCriteria.of(count.contract(), count.status(), count.code().orElse(""))
+            .with(SearchCriteria.UNCODED, count.code().isEmpty() ? "yes" : "")
+            .with(SearchCriteria.EFFECT, Labels.lower(count.effect()))
+            .with(
+                SearchCriteria.ATTENTION,
+                count.status() == DisplayStatus.NEEDS_DECISION ? "" : attention)
+            .url(context, "/work"),
         Labels.count(count.count(), "job", "jobs"));
   }
 
   private void addFailovers() {
+    addSection(
+        FailoverSection.UNRECORDED,
+        context.operator().failovers().pending().isPresent() ? 1 : 0,
+        true,
+        FailoverSection.UNRECORDED_ADVICE,
+        Html.EMPTY);
     List<FailoverView> unacknowledged =
         context.operator().failovers().list().stream()
             .filter(each -> each.acknowledgedAt().isEmpty())
@@ -181,23 +191,24 @@ final class NeedsAttentionPage {
   }
 
   private void addConflicts() {
-    List<WorkConflict> open = context.operator().conflicts();
-    addSection(
+    List<ConflictGroups.Group> groups = context.operator().conflictGroups().list();
+    addConflicts(
         "Conflicts",
-        open.size(),
-        true,
         "A reported outcome contradicts the job's record.",
-        new ConflictGroups(context).ofJobs(open));
+        groups.stream().filter(group -> group.kind().isPresent()).toList());
+    addConflicts(
+        "Conflicts without a job",
+        "These operations were reported, but no job has their provider key or reference.",
+        groups.stream().filter(group -> group.kind().isEmpty()).toList());
   }
 
-  private void addForeignOperations() {
-    List<ForeignOperation> open = context.operator().settlements().foreignOperations();
+  private void addConflicts(String title, String advice, List<ConflictGroups.Group> groups) {
     addSection(
-        "Conflicts without a job",
-        open.size(),
+        title,
+        groups.stream().mapToLong(ConflictGroups.Group::count).sum(),
         true,
-        "These operations were reported, but no job has their provider key or reference.",
-        new ConflictGroups(context).withoutJob(open));
+        advice,
+        Html.of("{}", groups.stream().map(new ConflictsPage(context)::beginning).toList()));
   }
 
   private void addPausesAndHolds() {
@@ -222,17 +233,25 @@ final class NeedsAttentionPage {
 
   private void addFailingCalls() {
     List<FailingCall.Count> counts = context.operator().failingCallCounts();
-    List<List<Object>> rows =
-        counts.stream()
-            .map(
-                count ->
-                    List.<Object>of(
-                        count.contract(),
-                        Labels.source(count.source()),
+    List<List<Object>> rows = new ArrayList<>();
+    counts.stream()
+        .collect(
+            Collectors.groupingBy(
+                FailingCall.Count::contract, LinkedHashMap::new, Collectors.toList()))
+        .forEach(
+            (contract, calls) ->
+                rows.add(
+                    List.of(
+                        contract,
+                        calls.stream()
+                            .map(count -> Labels.source(count.source()))
+                            .collect(Collectors.joining(", ")),
                         context.link(
-                            "/calls?contract=" + count.contract(),
-                            Labels.count(count.count(), "call", "calls"))))
-            .toList();
+                            context.url("/calls", Map.of(SearchCriteria.CONTRACT, contract)),
+                            Labels.count(
+                                calls.stream().mapToLong(FailingCall.Count::count).sum(),
+                                "call",
+                                "calls")))));
     addSection(
         "Failing callbacks and reconcilers",
         counts.stream().mapToLong(FailingCall.Count::count).sum(),
@@ -244,7 +263,7 @@ final class NeedsAttentionPage {
   private void addWorkers() {
     List<List<Object>> rows =
         context.operator().workers().list().stream()
-            .filter(worker -> worker.state() == State.LOST || worker.state() == State.DRAINING)
+            .filter(worker -> isRecentlyLost(worker) || worker.state() == State.DRAINING)
             .map(
                 worker ->
                     List.<Object>of(
@@ -256,8 +275,13 @@ final class NeedsAttentionPage {
         "Workers",
         rows.size(),
         false,
-        "The jobs of a lost worker are recovered when their leases expire.",
+        "The jobs of a lost worker are recovered when their leases expire. It is listed here for an hour, and while it has database sessions.",
         Layout.table("Workers", List.of("Worker", "State", "Heartbeat age"), rows));
+  }
+
+  private static boolean isRecentlyLost(WorkerView worker) {
+    return worker.state() == State.LOST
+        && (worker.sinceHeartbeat().toHours() == 0 || !worker.sessions().isEmpty());
   }
 
   private void addSection(String title, long count, boolean isUrgent, Object advice, Html table) {

@@ -1,6 +1,7 @@
 package dev.handofffence.console;
 
 import dev.handofffence.Problem;
+import dev.handofffence.operator.ConflictGroups;
 import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.FailoverView;
@@ -28,6 +29,7 @@ final class OverviewAlerts {
   private final Urgency urgency;
   private final WorkStatistics statistics;
   private final String contract;
+  private final boolean hasUnrecordedFailover;
   private final List<Html> urgent = new ArrayList<>();
   private final List<Html> notes = new ArrayList<>();
 
@@ -37,9 +39,11 @@ final class OverviewAlerts {
     this.urgency = urgency;
     this.statistics = urgency.statistics();
     this.contract = contract;
+    this.hasUnrecordedFailover = context.operator().failovers().pending().isPresent();
   }
 
-  Html render() {
+  /** Renders the alerts. The warnings of failed jobs are not urgent, but rule out the all-clear. */
+  Html render(List<Html> failures) {
     addJobsThatNeedAttention();
     addFailovers();
     addStoreProblems();
@@ -47,7 +51,8 @@ final class OverviewAlerts {
     addOverdueJobs();
     addFailingCalls();
     addPauses();
-    return Html.of("{}{}", urgent.isEmpty() ? allClear() : urgent, notes);
+    return Html.of(
+        "{}{}{}", urgent.isEmpty() && failures.isEmpty() ? allClear() : urgent, failures, notes);
   }
 
   private Html allClear() {
@@ -100,6 +105,12 @@ final class OverviewAlerts {
   }
 
   private void addFailovers() {
+    if (hasUnrecordedFailover) {
+      addUrgent(
+          FailoverSection.UNRECORDED,
+          FailoverSection.UNRECORDED_ADVICE,
+          context.link("/store", "Show the store"));
+    }
     List<FailoverView> open =
         context.operator().failovers().list().stream()
             .filter(each -> !each.isLossless() && each.acknowledgedAt().isEmpty())
@@ -118,13 +129,18 @@ final class OverviewAlerts {
 
   private void addStoreProblems() {
     WorkOperator operator = context.operator();
-    if (!operator.conflicts().isEmpty() || !operator.settlements().foreignOperations().isEmpty()) {
+    long conflicts =
+        operator.conflictGroups().list().stream().mapToLong(ConflictGroups.Group::count).sum();
+    if (conflicts > 0) {
       addUrgent(
           "A provider reported an outcome that contradicts a job's record",
-          "Compare the job with the provider's records.",
+          Labels.count(conflicts, "conflict is", "conflicts are")
+              + " open. Compare the jobs with the provider's records.",
           context.link("/attention", "Review conflicts"));
     }
+    // After a restore, the application must stay down.
     if (statistics.backlog() > 0
+        && !hasUnrecordedFailover
         && operator.workers().list().stream().noneMatch(each -> each.state() == State.RUNNING)) {
       addUrgent(
           "Jobs are waiting, but no worker is active",
@@ -162,6 +178,21 @@ final class OverviewAlerts {
               Labels.duration(Urgency.failingFor(groups)),
               largest.code().map(Labels::code)));
       link = context.link(OverviewPage.jobs(name, largest.status()), "Show jobs");
+    }
+    long queued =
+        Urgency.jobs(
+            statistics.unfinished().stream()
+                .filter(
+                    count ->
+                        count.contract().equals(name) && count.status() == DisplayStatus.QUEUED)
+                .toList());
+    if (queued > 0) {
+      sentences.add(
+          Html.of(
+              "{} waiting to start. ",
+              context.link(
+                  OverviewPage.jobs(name, DisplayStatus.QUEUED),
+                  Labels.count(queued, "further job is", "further jobs are"))));
     }
     sentences.add(
         urgency

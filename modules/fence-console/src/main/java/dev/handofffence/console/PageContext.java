@@ -1,16 +1,20 @@
 package dev.handofffence.console;
 
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import dev.handofffence.console.ConsoleUser.Permission;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkContent;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
 import dev.handofffence.store.WorkStore;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,7 +23,33 @@ import org.slf4j.LoggerFactory;
  * links and forms. The database role depends on the user's permissions.
  */
 record PageContext(
-    ConsoleRequest request, WorkOperator operator, WorkStore store, FormTokens tokens) {
+    ConsoleRequest request,
+    WorkOperator operator,
+    WorkStore store,
+    FormTokens tokens,
+    Seals seals) {
+
+  /** The parameter that holds the sealed fields of a URL, and the purpose of its seal. */
+  static final String SEALED = "s";
+
+  /** The fields that cannot hold personal data. All others are sealed in a URL. */
+  private static final Set<String> PLAIN_FIELDS =
+      Set.of(
+          "state",
+          "attention",
+          "effect",
+          "contract",
+          "code",
+          "uncoded",
+          "since",
+          "id",
+          "more",
+          "part",
+          "before",
+          "status",
+          "skip",
+          "group",
+          "until");
 
   private static final Logger LOG = LoggerFactory.getLogger(FenceConsole.class);
 
@@ -83,7 +113,60 @@ record PageContext(
   }
 
   Html link(WorkView work) {
-    return link(WorkPage.PATH + work.workId(), Labels.shortened(work.key()));
+    return link(WorkPage.PATH + work.workId(), work.key());
+  }
+
+  /** Returns what renders the links of listed jobs, with a mark on those with an open conflict. */
+  Function<WorkView, Html> links(List<WorkView> jobs) {
+    Set<UUID> inConflict =
+        jobs.isEmpty() ? Set.of() : operator.conflictGroups().jobsInConflict(jobs);
+    return job ->
+        inConflict.contains(job.workId())
+            ? Html.of("{} {}", link(job), Labels.badge("urgent", "open conflict"))
+            : link(job);
+  }
+
+  /** Returns a relative path with a query, in which only the harmless fields can be read. */
+  String url(String relativePath, Map<String, String> fields) {
+    Map<String, String> plain = new LinkedHashMap<>();
+    Map<String, String> personal = new LinkedHashMap<>();
+    fields.forEach(
+        (name, value) -> {
+          if (!value.isEmpty()) {
+            (PLAIN_FIELDS.contains(name) ? plain : personal).put(name, value);
+          }
+        });
+    if (!personal.isEmpty()) {
+      plain.put(SEALED, seals.seal(SEALED, personal));
+    }
+    return plain.isEmpty() ? relativePath : relativePath + "?" + Query.encode(plain);
+  }
+
+  /** Returns the values that the request has for some fields. */
+  Map<String, String> fields(String... names) {
+    Map<String, String> fields = new LinkedHashMap<>();
+    for (String name : names) {
+      request.parameter(name).ifPresent(value -> fields.put(name, value));
+    }
+    return fields;
+  }
+
+  /** Reads a position in a list, which is zero if it is missing. */
+  int position(String name) {
+    String value = field(name);
+    if (!value.matches("\\d{0,9}")) {
+      throw new FenceException(Problem.INVALID_REQUEST, name + " must be a number");
+    }
+    return value.isEmpty() ? 0 : Integer.parseInt(value);
+  }
+
+  /** Reads the job before which a list continues. */
+  Optional<UUID> cursor() {
+    try {
+      return request.parameter("before").map(UUID::fromString);
+    } catch (IllegalArgumentException e) {
+      throw new FenceException(Problem.INVALID_REQUEST, "before must be a job ID");
+    }
   }
 
   /**
@@ -102,16 +185,6 @@ record PageContext(
             fields,
             buttons)
         : Html.EMPTY;
-  }
-
-  /**
-   * Runs the handler if the submitted CSRF token is valid for the subject. Otherwise responds with
-   * status 403.
-   */
-  ConsoleResponse ifTokenValid(String subject, Supplier<ConsoleResponse> handler) {
-    return tokens.isValid(request, subject)
-        ? handler.get()
-        : ErrorPage.of(request, 403, ErrorPage.STALE_FORM);
   }
 
   /** Returns a request parameter, or an empty string. */
@@ -135,6 +208,7 @@ record PageContext(
   }
 
   ConsoleResponse page(int status, String tab, String title, Html content) {
-    return ConsoleResponse.page(status, Layout.page(request, tab, title, content));
+    Html all = Html.of("{}{}", Result.of(this).map(result -> result.render(this)), content);
+    return ConsoleResponse.page(status, Layout.page(request, tab, title, all));
   }
 }

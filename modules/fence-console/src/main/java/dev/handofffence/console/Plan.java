@@ -2,8 +2,11 @@ package dev.handofffence.console;
 
 import dev.handofffence.operator.Preview;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * What an operator's action is about to do, as the page that asks for confirmation shows it.
@@ -12,11 +15,20 @@ import java.util.Optional;
  * @param button the label of the button that confirms it
  * @param danger the warning of an action that can move money, assert a payment or stop billing
  * @param details what is affected, and how
- * @param pinned values that the confirmation form sends back, such as a digest of the rows shown.
- *     The data can change before the operator confirms, and these limit the action to the preview.
+ * @param pinned values that the confirmation form sends back, such as the jobs shown. The data can
+ *     change before the operator confirms, and these limit the action to the preview.
  */
 record Plan(
     String name, String button, Optional<Html> danger, Html details, Map<String, String> pinned) {
+
+  /** The field with a digest of what must not change between the preview and its confirmation. */
+  static final String BASIS = "basis";
+
+  /** The field with the scopes in which the action is recorded. */
+  static final String SCOPES = "scopes";
+
+  /** The field with the number of changes, if there can be several. */
+  static final String TOTAL = "total";
 
   static Plan harmless(String name, Html details) {
     return new Plan(name, name, Optional.empty(), details, Map.of());
@@ -24,6 +36,22 @@ record Plan(
 
   static Plan dangerous(String name, String warning, Html details) {
     return new Plan(name, name, Optional.of(Html.of("{}", warning)), details, Map.of());
+  }
+
+  /**
+   * Returns a copy that can be confirmed only while a new preview has the same warning and the same
+   * values. Call it last. An action on jobs needs no such check, because it pins their revisions.
+   */
+  Plan boundTo(Object... values) {
+    return pin(BASIS, Query.digest(name, danger, List.of(values)));
+  }
+
+  Plan inScopes(Stream<String> scopes) {
+    return pin(SCOPES, scopes.distinct().collect(Collectors.joining(" ")));
+  }
+
+  Plan withTotal(long changes) {
+    return pin(TOTAL, String.valueOf(changes));
   }
 
   Plan pin(String field, String value) {

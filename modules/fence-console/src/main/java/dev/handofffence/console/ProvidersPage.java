@@ -1,9 +1,6 @@
 package dev.handofffence.console;
 
-import dev.handofffence.FenceException;
 import dev.handofffence.Limit;
-import dev.handofffence.Problem;
-import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.FlowWait;
@@ -11,8 +8,6 @@ import dev.handofffence.operator.PauseView;
 import dev.handofffence.operator.ProviderView;
 import dev.handofffence.operator.StatusDescription;
 import dev.handofffence.operator.WorkCount;
-import dev.handofffence.operator.WorkOperator;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -25,12 +20,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Shows and changes pauses, limits and circuit breakers. */
-final class ProvidersPage implements Submission {
+final class ProvidersPage {
 
-  private static final String PATH = "/providers";
-  private static final String PROVIDER_PREFIX = "provider:";
-  private static final String CONTRACT_PREFIX = "contract:";
-  private static final String ALL_JOBS = "all";
+  static final String PATH = "/providers";
+  static final String PROVIDER_PREFIX = "provider:";
+  static final String CONTRACT_PREFIX = "contract:";
+  static final String ALL_JOBS = "all";
 
   /**
    * Stands in for the provider of a contract that declares none, under the name of that contract.
@@ -56,7 +51,7 @@ final class ProvidersPage implements Submission {
     return show(200, Html.EMPTY);
   }
 
-  private ConsoleResponse show(int status, Html message) {
+  ConsoleResponse show(int status, Html message) {
     List<PauseView> pauses = context.operator().flow().pauses();
     List<WorkCount> counts = context.operator().counts();
     Urgency urgency = Urgency.of(context);
@@ -70,10 +65,10 @@ final class ProvidersPage implements Submission {
                 parts.add(
                     resumeSection(
                         provider.target(), state(provider), Urgency.hasOpenCircuit(provider))));
+    boolean showsScopes = context.showsScopes();
     if (providers.isEmpty()) {
       parts.add(Layout.messageBox("plain", "No job has been enqueued yet."));
     } else {
-      boolean showsScopes = context.showsScopes();
       Map<String, List<ProviderView>> byName =
           providers.stream()
               .collect(
@@ -82,11 +77,13 @@ final class ProvidersPage implements Submission {
           Layout.table(
               "Providers",
               List.of("Provider", "Job types", "State", "Running", "Limit"),
-              byName.values().stream().map(views -> row(views, urgency, showsScopes)).toList()));
-      if (context.canOperate()) {
-        parts.add(pauseForm(providers, showsScopes));
-        parts.add(limitForm(providers, showsScopes));
-      }
+              byName.values().stream()
+                  .map(views -> row(views, urgency, pauses, showsScopes))
+                  .toList()));
+    }
+    if (context.canOperate()) {
+      parts.add(pauseForm(providers, showsScopes));
+      parts.add(providers.isEmpty() ? Html.EMPTY : limitForm(providers, showsScopes));
     }
     return context.page(status, PATH, "Providers", Html.of("{}", parts));
   }
@@ -96,7 +93,7 @@ final class ProvidersPage implements Submission {
    * own limit, hold or open circuit breaker, and the stable sort keeps that order. If a contract
    * declares no provider, the contract's name serves as its provider name.
    */
-  private static List<ProviderView> providers(
+  static List<ProviderView> providers(
       Urgency urgency, List<PauseView> pauses, List<WorkCount> counts) {
     List<ProviderView> providers = new ArrayList<>(urgency.providers());
     List<String> contracts = new ArrayList<>(urgency.statistics().contracts());
@@ -190,13 +187,22 @@ final class ProvidersPage implements Submission {
    *
    * @param views the provider as a whole, followed by those scopes
    */
-  private static List<Object> row(List<ProviderView> views, Urgency urgency, boolean showsScopes) {
+  private static List<Object> row(
+      List<ProviderView> views, Urgency urgency, List<PauseView> pauses, boolean showsScopes) {
     ProviderView whole = views.get(0);
     List<String> contracts =
         views.stream().flatMap(view -> view.contracts().stream()).distinct().toList();
     List<Html> states = new ArrayList<>(failures(contracts, urgency).stream().toList());
     List<Html> limits = new ArrayList<>(List.of(Html.of("{}", describeLimit(whole))));
     whole.waiting().ifPresent(wait -> states.add(state(whole)));
+    if (whole.waiting().filter(wait -> wait.reason() == FlowWait.Reason.PAUSED).isEmpty()) {
+      pauses.stream()
+          .map(PauseView::target)
+          .filter(target -> target.contract().filter(contracts::contains).isPresent())
+          .forEach(
+              target ->
+                  states.add(Html.of("{} {}", Labels.badge("caution", "paused"), name(target))));
+    }
     for (ProviderView view : views.subList(1, views.size())) {
       Optional<String> scope = view.target().scope().map(name -> "Scope " + name + ": ");
       if (view.waiting().isPresent() && !view.waiting().equals(whole.waiting())) {
@@ -214,7 +220,7 @@ final class ProvidersPage implements Submission {
         lines(limits));
   }
 
-  private static String describeLimit(ProviderView provider) {
+  static String describeLimit(ProviderView provider) {
     return provider.limit() + (provider.isOverridden() ? " (override)" : "");
   }
 
@@ -249,14 +255,20 @@ final class ProvidersPage implements Submission {
     <optgroup label="Providers">{}</optgroup><optgroup label="Job types">{}</optgroup>
     {}<option value="all">All jobs</option></select></label>{}
     """,
-            options(PROVIDER_PREFIX, providers.stream().map(ProviderView::name)),
+            options("pause", PROVIDER_PREFIX, providers.stream().map(ProviderView::name)),
             options(
+                "pause",
                 CONTRACT_PREFIX,
-                providers.stream().flatMap(provider -> provider.contracts().stream())),
+                // Only the workers know a contract that has neither a provider nor a job.
+                Stream.concat(
+                        providers.stream().flatMap(provider -> provider.contracts().stream()),
+                        context.operator().workers().list().stream()
+                            .flatMap(worker -> worker.contracts().stream()))
+                    .sorted()),
             showsScopes
                 ? Html.of("<option value=\"scope\">All jobs of a scope</option>")
                 : Html.EMPTY,
-            scopeField(showsScopes));
+            scopeField("pause", showsScopes));
     return Layout.section(
         "Pause",
         Html.of(
@@ -269,13 +281,19 @@ final class ProvidersPage implements Submission {
         Html.of(
             """
     <label>Provider<select name="jobs" required><option value="">Choose…</option>{}</select></label>
-    {}<label>Concurrency<input type="number" name="concurrency" min="1" placeholder="unlimited"></label>
-    <label>Rate<input type="number" name="rate" min="1" placeholder="unlimited"></label>
-    <label>Per<select name="seconds"><option value="1">second</option><option value="60">minute</option>
-    <option value="3600">hour</option><option value="86400">day</option></select></label>
+    {}<label>Concurrency<input type="number" name="concurrency" value="{}" min="1" placeholder="unlimited"></label>
+    <label>Rate<input type="number" name="rate" value="{}" min="1" placeholder="unlimited"></label>
+    <label>Per<select name="seconds"><option value="">Choose…</option>{}</select></label>
     """,
-            options(PROVIDER_PREFIX, providers.stream().map(ProviderView::name)),
-            scopeField(showsScopes));
+            options("limit", PROVIDER_PREFIX, providers.stream().map(ProviderView::name)),
+            scopeField("limit", showsScopes),
+            submitted("limit", "concurrency"),
+            submitted("limit", "rate"),
+            List.of(
+                option("limit", "seconds", "1", "second"),
+                option("limit", "seconds", "60", "minute"),
+                option("limit", "seconds", "3600", "hour"),
+                option("limit", "seconds", "86400", "day")));
     return Layout.section(
         "Override a limit",
         Html.of(
@@ -291,169 +309,30 @@ final class ProvidersPage implements Submission {
                         : Html.EMPTY))));
   }
 
-  private static Html scopeField(boolean isShown) {
+  private Html scopeField(String action, boolean isShown) {
     return isShown
-        ? Html.of("<label>Scope<input name=\"scope\" placeholder=\"all scopes\"></label>")
+        ? Html.of(
+            "<label>Scope<input name=\"scope\" value=\"{}\" placeholder=\"all scopes\"></label>",
+            submitted(action, "scope"))
         : Html.EMPTY;
   }
 
-  private static List<Html> options(String prefix, Stream<String> names) {
-    return names
-        .distinct()
-        .map(name -> Html.of("<option value=\"{}\">{}</option>", prefix + name, name))
-        .toList();
+  private List<Html> options(String action, String prefix, Stream<String> names) {
+    return names.distinct().map(name -> option(action, "jobs", prefix + name, name)).toList();
   }
 
-  @Override
-  public String subject() {
-    return PATH;
-  }
-
-  @Override
-  public ConsoleResponse preview(ConfirmationPage page) {
-    String action = context.field("action");
-    try {
-      if (apply(context.operator().dryRun(), context.previewAudit())) {
-        return page.offer(PATH, plan(action));
-      }
-    } catch (FenceException e) {
-      return show(
-          ErrorPage.status(e.problem()), Layout.messageBox("bad", String.valueOf(e.getMessage())));
-    }
-    String state =
-        switch (action) {
-          case "pause" -> " is already paused.";
-          case "resume" -> " is neither paused nor on hold.";
-          default -> " has no override.";
-        };
-    return page.unavailable(PATH, name(target()) + state, Html.EMPTY);
-  }
-
-  private Plan plan(String action) {
-    Html jobs = Html.of("{}{}", Layout.detail("Jobs", name(target())), waitingJobs());
-    return switch (action) {
-      case "pause" ->
-          Plan.dangerous(
-              "Pause",
-              "None of these jobs starts until you resume them, so customers are not charged or paid. Jobs still fail at their deadlines.",
-              Layout.details(jobs));
-      case "resume" ->
-          Plan.dangerous(
-              "Resume",
-              "The waiting jobs can go to the provider at once, and charge or pay customers.",
-              Layout.details(jobs));
-      case "limit" ->
-          Plan.dangerous(
-              "Set limit",
-              "A limit that is too low delays payments, and jobs still fail at their deadlines. The override outlasts deployments.",
-              Layout.details(jobs, Layout.detail("New limit", limit())));
-      default ->
-          Plan.harmless(
-              "Remove override",
-              Html.of(
-                  "<p>The limit that the application declares applies again.</p>{}",
-                  Layout.details(jobs)));
-    };
-  }
-
-  /**
-   * Renders the number of the target's queued and retrying jobs. Renders nothing for a target with
-   * a scope, because jobs are not counted by scope.
-   */
-  private Html waitingJobs() {
-    FlowTarget target = target();
-    if (target.scope().isPresent()) {
-      return Html.EMPTY;
-    }
-    List<WorkCount> counts = context.operator().counts();
-    List<String> contracts = new ArrayList<>(target.contract().stream().toList());
-    providers(Urgency.of(context), List.of(), counts).stream()
-        .filter(provider -> provider.target().scope().isEmpty())
-        .filter(provider -> target.equals(FlowTarget.all()) || provider.target().equals(target))
-        .forEach(provider -> contracts.addAll(provider.contracts()));
-    long waiting =
-        counts.stream()
-            .filter(count -> contracts.contains(count.contract()))
-            .filter(
-                count ->
-                    count.status() == DisplayStatus.QUEUED
-                        || count.status() == DisplayStatus.RETRYING)
-            .mapToLong(WorkCount::count)
-            .sum();
+  private Html option(String action, String field, String value, String label) {
     return Html.of(
-        "{}{}",
-        Layout.detail("Job types", String.join(", ", contracts)),
-        Layout.detail("Waiting now", Labels.count(waiting, "job", "jobs")));
+        "<option value=\"{}\"{}>{}</option>",
+        value,
+        submitted(action, field).equals(value) ? " selected" : "",
+        label);
   }
 
-  @Override
-  public ConsoleResponse execute() {
-    String done =
-        switch (context.field("action")) {
-          case "pause" -> "Paused.";
-          case "resume" -> "Resumed.";
-          case "limit" -> "Limit set.";
-          default -> "Override removed.";
-        };
-    return show(
-        200,
-        Layout.messageBox(
-            "good", apply(context.operator(), context.audit()) ? done : "Nothing changed."));
-  }
-
-  private FlowTarget target() {
-    Optional<String> scope = context.request().parameter("scope");
-    return scope.isEmpty() && context.field("jobs").equals(ALL_JOBS)
-        ? FlowTarget.all()
-        : FlowTarget.of(selected(PROVIDER_PREFIX), selected(CONTRACT_PREFIX), scope);
-  }
-
-  /** Runs the submitted command, and returns whether it changed anything. */
-  private boolean apply(WorkOperator operator, AuditInfo audit) {
-    FlowTarget target = target();
-    return switch (context.field("action")) {
-      case "pause" -> operator.flow().pause(target, audit);
-      case "resume" -> operator.flow().resume(target, audit);
-      case "reset" -> operator.flow().resetLimit(target, audit);
-      case "limit" -> {
-        operator.flow().overrideLimit(target, limit(), audit);
-        yield true;
-      }
-      default -> throw ErrorPage.unknownAction();
-    };
-  }
-
-  /**
-   * Returns the provider or contract name from the {@code jobs} field, which has a value such as
-   * {@code provider:payments}. Returns empty if the value does not start with the prefix.
-   */
-  private Optional<String> selected(String prefix) {
-    return context
-        .request()
-        .parameter("jobs")
-        .filter(jobs -> jobs.startsWith(prefix))
-        .map(jobs -> jobs.substring(prefix.length()));
-  }
-
-  private Limit limit() {
-    Optional<Limit> concurrency = intParameter("concurrency").map(Limit::concurrency);
-    return intParameter("rate")
-        .map(
-            rate ->
-                concurrency
-                    .orElse(Limit.none())
-                    .andRate(rate, Duration.ofSeconds(intParameter("seconds").orElse(1))))
-        .or(() -> concurrency)
-        .orElseThrow(
-            () ->
-                new FenceException(Problem.INVALID_REQUEST, "enter a concurrency, a rate or both"));
-  }
-
-  private Optional<Integer> intParameter(String name) {
-    try {
-      return context.request().parameter(name).map(Integer::valueOf);
-    } catch (NumberFormatException e) {
-      throw new FenceException(Problem.INVALID_REQUEST, name + " must be an integer");
-    }
+  /** Returns what the user has entered in the form of an action that was then refused. */
+  private String submitted(String action, String field) {
+    return context.request().method().equals("POST") && context.field("action").equals(action)
+        ? context.field(field)
+        : "";
   }
 }

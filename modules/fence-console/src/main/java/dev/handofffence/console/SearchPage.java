@@ -4,17 +4,22 @@ import dev.handofffence.Effect;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.operator.DisplayStatus;
-import dev.handofffence.operator.SearchResult;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkView;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** The Jobs page: a search form, the matching jobs, and the form for bulk actions. */
 final class SearchPage {
+
+  static final String TITLE = "Jobs";
+
+  /** The path to which a search is posted. */
+  static final String FORM = "/search";
 
   /**
    * The number of jobs shown at first. It is small because PostgreSQL reads about 20 disk blocks
@@ -24,6 +29,7 @@ final class SearchPage {
 
   private static final int MAX_LIMIT = 1_000;
   private static final String SHOW_MORE_PARAMETER = "more";
+  private static final String PART_PARAMETER = "part";
   private static final String CURSOR_PARAMETER = "before";
 
   private final PageContext context;
@@ -39,12 +45,23 @@ final class SearchPage {
         context.request().parameter(SHOW_MORE_PARAMETER).isPresent() ? MAX_LIMIT : DEFAULT_LIMIT;
   }
 
+  /** Returns the fields that say which page of a search is shown. */
+  static Map<String, String> position(PageContext context) {
+    return context.fields(SHOW_MORE_PARAMETER, PART_PARAMETER, CURSOR_PARAMETER);
+  }
+
   ConsoleResponse show() {
-    WorkFilter filter;
-    SearchResult result;
+    return show(200, Html.EMPTY);
+  }
+
+  ConsoleResponse show(int status, Html message) {
+    JobSearch search;
+    JobSearch.Position start;
+    JobSearch.Page page;
     try {
-      filter = criteria.filter(context);
-      result = context.operator().search(filter, limit, cursor());
+      search = new JobSearch(context, criteria);
+      start = new JobSearch.Position(context.position(PART_PARAMETER), context.cursor());
+      page = search.read(start, limit);
     } catch (FenceException e) {
       if (e.problem() != Problem.INVALID_REQUEST) {
         throw e;
@@ -52,34 +69,62 @@ final class SearchPage {
       return context.page(
           400,
           "/work",
-          "Jobs",
+          TITLE,
           Html.of("{}{}", form(), Layout.messageBox("bad", String.valueOf(e.getMessage()))));
     }
-    List<WorkView> matches = result.jobs();
-    // A long search is shown in parts. The result is whole if it is both the first and the last.
-    boolean isWhole = result.next().isEmpty() && cursor() == null;
-    if (matches.size() == 1 && filter.namesJobs() && isWhole) {
-      // A search by key or ID has found a single job, so open that job's page.
-      return ConsoleResponse.redirect(context.path(WorkPage.PATH + matches.get(0).workId()));
+    boolean isWhole = page.next().isEmpty() && start.equals(JobSearch.Position.START);
+    WorkFilter filter = search.parts().get(0).filter();
+    boolean namesJobs =
+        page.matches().contains(JobSearch.Match.ID)
+            || page.matches().contains(JobSearch.Match.KEY)
+            || !criteria.get(SearchCriteria.ID).isEmpty();
+    if (status == 200 && isWhole && page.jobs().size() == 1 && namesJobs && !search.lacksKeys()) {
+      // A search by key or ID has found nothing else, so open that job's page.
+      String job = WorkPage.PATH + page.jobs().get(0).workId();
+      return ConsoleResponse.redirect(
+          context.path(
+              context
+                  .request()
+                  .parameter(Result.PARAMETER)
+                  .map(result -> Query.append(job, Result.PARAMETER, result))
+                  .orElse(job)));
     }
-    return context.page(
-        "/work",
-        "Jobs",
-        Html.of(
-            "{}{}{}{}{}{}{}",
+    List<Object> content =
+        List.of(
+            message,
             form(),
             states(),
-            new LookupForm(context).render(filter, matches),
+            new LookupForm(context).render(filter, page.jobs()),
             filter.changedSince().map(time -> reversalsNote()),
-            filter
-                .keyPrefix()
-                .map(prefix -> Html.of("<p>Keys that start with {}</p>", Labels.code(prefix))),
-            filter.hasAttentionCondition()
-                ? Html.of(
-                    "<p>Only jobs that need attention are shown.</p>{}",
-                    results(filter, matches, isWhole))
-                : results(filter, matches, isWhole),
-            continuation(result)));
+            notes(search, page).stream().map(note -> Html.of("<p>{}</p>", note)).toList(),
+            results(page, isWhole, !namesJobs && page.matches().size() == 1),
+            page.next().map(next -> continuation(next, page)));
+    return context.page(status, "/work", TITLE, Html.of("{}", content));
+  }
+
+  /** Explains the conditions that the form does not show. */
+  private List<Object> notes(JobSearch search, JobSearch.Page page) {
+    List<Object> notes = new ArrayList<>();
+    if (page.matches().contains(JobSearch.Match.PREFIX)) {
+      notes.add(
+          Html.of(
+              "{} that start with {}",
+              page.matches().size() > 1 ? "Exact matches, and then keys" : "Keys",
+              Labels.code(criteria.get(SearchCriteria.KEY).replaceFirst("(?<=.)[*]$", ""))));
+    }
+    WorkFilter filter = search.parts().get(0).filter();
+    if (filter.hasAttentionCondition()) {
+      notes.add("Only jobs that need attention are shown.");
+    } else if (filter.hasNoAttentionCondition()) {
+      notes.add("Only jobs that need no attention are shown.");
+    }
+    if (filter.hasNoCodeCondition()) {
+      notes.add("Only jobs without a code are shown.");
+    }
+    if (search.lacksKeys()) {
+      notes.add("Labels were not searched, because the console lacks the encryption keys.");
+    }
+    return notes;
   }
 
   private Html reversalsNote() {
@@ -88,38 +133,28 @@ final class SearchPage {
         context.link("/work?state=succeeded&effect=no", "the successes that no longer stand"));
   }
 
-  /** Returns the position at which the search continues, or null to start with the newest job. */
-  private @Nullable UUID cursor() {
-    try {
-      return context.request().parameter(CURSOR_PARAMETER).map(UUID::fromString).orElse(null);
-    } catch (IllegalArgumentException e) {
-      throw new FenceException(Problem.INVALID_REQUEST, CURSOR_PARAMETER + " must be a job ID");
-    }
-  }
-
-  /** Says how far an incomplete search has come, and links to its next part. */
-  private Html continuation(SearchResult result) {
-    if (result.next().isEmpty()) {
-      return Html.EMPTY;
-    }
-    String more = limit == MAX_LIMIT ? "&" + SHOW_MORE_PARAMETER + "=1" : "";
-    return Html.of(
-        "<p>Searched back to {}. Older jobs may match. <a href=\"{}\">Continue the search</a></p>",
-        Labels.timestamp(result.searchedBackTo().orElseThrow()),
-        context.path("/work")
-            + "?"
-            + criteria.query()
-            + more
-            + "&"
-            + CURSOR_PARAMETER
-            + "="
-            + result.next().get());
+  /** Links to the next page, and says how far the search has come if it has stopped early. */
+  private Html continuation(JobSearch.Position next, JobSearch.Page page) {
+    String path =
+        criteria
+            .with(SHOW_MORE_PARAMETER, context.field(SHOW_MORE_PARAMETER))
+            .with(PART_PARAMETER, next.part() == 0 ? "" : String.valueOf(next.part()))
+            .with(CURSOR_PARAMETER, next.before().map(UUID::toString).orElse(""))
+            .url(context, "/work");
+    return page.searchedBackTo()
+        .map(
+            time ->
+                Html.of(
+                    "<p>Searched back to {}. Older jobs may match. {}</p>",
+                    Labels.timestamp(time),
+                    context.link(path, "Continue the search")))
+        .orElseGet(() -> Html.of("<p>{}</p>", context.link(path, "Next page")));
   }
 
   private Html form() {
     return Html.of(
         """
-        <form class="search" method="get" action="{}" role="search">
+        <form class="search" method="post" action="{}" role="search">{}
         <label class="wide">Search<input type="search" name="q" value="{}" placeholder="{}"></label>
         {}<label>Reference<input name="ref" value="{}"></label>
         {}<label>Job type<input name="contract" value="{}"></label>
@@ -130,7 +165,8 @@ final class SearchPage {
         <button>Find</button>
         </form>
         """,
-        context.path("/work"),
+        context.path(FORM),
+        Html.hidden(context.request().formFields()),
         criteria.get(SearchCriteria.KEY),
         Layout.searchHint(context.request()),
         context.readsPayloads()
@@ -163,9 +199,13 @@ final class SearchPage {
 
   private Html state(String value, String label) {
     return Html.of(
-        "<a href=\"{}?{}\"{}>{}</a>",
-        context.path("/work"),
-        criteria.with(SearchCriteria.STATE, value).with(SearchCriteria.ATTENTION, "").query(),
+        "<a href=\"{}\"{}>{}</a>",
+        context.path(
+            criteria
+                .with(SearchCriteria.STATE, value)
+                .with(SearchCriteria.ATTENTION, "")
+                .with(SearchCriteria.UNCODED, "")
+                .url(context, "/work")),
         value.equalsIgnoreCase(criteria.get(SearchCriteria.STATE))
             ? Html.of(" aria-current=\"true\"")
             : Html.EMPTY,
@@ -195,18 +235,16 @@ final class SearchPage {
         .toList();
   }
 
-  private Html results(WorkFilter filter, List<WorkView> matches, boolean isWhole) {
-    if (matches.isEmpty() && !isWhole) {
-      return Layout.messageBox("plain", "No matches in this part of the search.");
-    } else if (matches.isEmpty()) {
-      boolean skippedLabels =
-          !context.readsPayloads() && !criteria.get(SearchCriteria.KEY).isEmpty();
+  private Html results(JobSearch.Page page, boolean isWhole, boolean offersAllMatches) {
+    List<WorkView> matches = page.jobs();
+    if (matches.isEmpty()) {
       return Layout.messageBox(
           "plain",
-          "No jobs match."
-              + (skippedLabels
-                  ? " Labels were not searched, because you may not read payloads."
-                  : ""));
+          isWhole
+              ? noMatch()
+              : page.next().isEmpty()
+                  ? "No further jobs match."
+                  : "No matches in this part of the search.");
     }
     boolean canOperate = context.canOperate();
     return Html.of(
@@ -215,23 +253,37 @@ final class SearchPage {
         canOperate ? Html.of(". <a href=\"#actions\">Go to bulk actions</a>") : ".",
         new JobsTable(context, matches, showsScopes).render(),
         Labels.providerKeys(matches.stream().map(WorkView::providerKey).toList()),
-        canOperate ? new BulkActionPage(context).form(filter) : Html.EMPTY);
+        canOperate ? new BulkActionPage(context).form(offersAllMatches) : Html.EMPTY);
+  }
+
+  private String noMatch() {
+    boolean hasText =
+        !context
+            .fields(SearchCriteria.KEY, SearchCriteria.LABEL, SearchCriteria.REFERENCE)
+            .isEmpty();
+    boolean skippedLabels = !context.readsPayloads() && !criteria.get(SearchCriteria.KEY).isEmpty();
+    return "No jobs match."
+        + (hasText ? " Uppercase and lowercase letters must match exactly." : "")
+        + (skippedLabels ? " Labels were not searched, because you may not read payloads." : "");
   }
 
   private Html matchSummary(int matches, boolean isWhole) {
     if (isWhole) {
       return Html.of("{}", Labels.count(matches, "job matches", "jobs match"));
-    } else if (matches < limit || cursor() != null) {
+    } else if (matches < limit || !context.fields(PART_PARAMETER, CURSOR_PARAMETER).isEmpty()) {
       return Html.of("{} in this part of the search", Labels.count(matches, "match", "matches"));
-    } else if (limit == MAX_LIMIT) {
-      return Html.of("The newest {} matches", MAX_LIMIT);
     }
-    String showAllUrl =
-        context.path("/work") + "?" + criteria.query() + "&" + SHOW_MORE_PARAMETER + "=1";
+    String first = criteria.get(SearchCriteria.KEY).isEmpty() ? "newest" : "first";
     return Html.of(
-        "The newest {} matches (<a href=\"{}\">show up to {}</a>)",
-        DEFAULT_LIMIT,
-        showAllUrl,
-        MAX_LIMIT);
+        "The {} {} matches{}",
+        first,
+        limit,
+        limit == MAX_LIMIT
+            ? Html.EMPTY
+            : Html.of(
+                " ({})",
+                context.link(
+                    criteria.with(SHOW_MORE_PARAMETER, "1").url(context, "/work"),
+                    "show up to " + MAX_LIMIT)));
   }
 }

@@ -20,20 +20,16 @@ final class StorePage {
   }
 
   ConsoleResponse show() {
-    return show(Html.EMPTY);
+    return show(diagnosticsForm());
   }
 
-  ConsoleResponse show(Html message) {
-    return show(message, diagnosticsForm());
-  }
-
-  private ConsoleResponse show(Html message, Html diagnostics) {
+  private ConsoleResponse show(Html diagnostics) {
     return context.page(
         "/store",
         "Store",
         Html.of(
             """
-            {}{}<section><h2>Encryption</h2><p>{}</p></section>
+            {}<section><h2>Encryption</h2><p>{}</p></section>
             <section><h2>Diagnostics</h2>{}</section>
             <section id="restored"><h2>After a restore from a backup</h2>
             <p>Before any worker connects, rotate the epoch to lock out old processes. Run this as the schema owner:</p>
@@ -42,7 +38,6 @@ final class StorePage {
             <p>The rotation is then listed as a failover on this page.</p></section>
             <section><h2>Identity</h2><dl><dt>Store</dt><dd>{}</dd><dt>Active epoch</dt><dd>{}</dd></dl></section>
             """,
-            message,
             new FailoverSection(context).render(),
             encryption(),
             diagnostics,
@@ -74,7 +69,9 @@ final class StorePage {
   }
 
   ConsoleResponse diagnose() {
-    return context.ifTokenValid(DIAGNOSTICS, () -> show(Html.EMPTY, diagnostics()));
+    return context.tokens().isValid(context.request(), DIAGNOSTICS)
+        ? show(diagnostics()).keptInHistory()
+        : ErrorPage.staleForm(context, "/store");
   }
 
   private Html diagnostics() {

@@ -216,7 +216,8 @@ class FenceConsoleTest {
 
     Map<String, String> confirmed = ConsoleFixture.confirmation(preview, "test");
     FIXTURE.failedJob("order-many-late");
-    assertThat(FIXTURE.post("anna", "/work", confirmed).body()).contains("changed");
+    assertThat(FIXTURE.follow("anna", FIXTURE.post("anna", "/work", confirmed)).body())
+        .contains("changed");
 
     assertThat(FIXTURE.get("anna", search).body())
         .contains("order-many-late")
@@ -266,7 +267,7 @@ class FenceConsoleTest {
         "/conflict-groups",
         "/conflicts",
         "/failovers",
-        "/foreign",
+        "/lookups",
         "/schedules",
         "/workers",
         "/diagnostics",

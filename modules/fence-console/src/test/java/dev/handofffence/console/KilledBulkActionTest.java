@@ -58,7 +58,16 @@ class KilledBulkActionTest {
     }
 
     try (ConsoleProcess second = ConsoleProcess.start(fixture.operatorUrl())) {
-      assertThat(fixture.post(second.port(), "anna", "/work", form).body())
+      String result =
+          fixture
+              .post(second.port(), "anna", "/work", form)
+              .headers()
+              .firstValue("Location")
+              .orElseThrow();
+      assertThat(
+              fixture
+                  .get(second.port(), "anna", result.substring(ConsoleFixture.BASE.length()))
+                  .body())
           .contains("10,000 jobs changed")
           .doesNotContain("Refused jobs");
     }

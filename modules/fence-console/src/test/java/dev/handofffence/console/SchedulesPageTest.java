@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.Page;
 import dev.handofffence.Schedule;
+import dev.handofffence.testing.Chromium;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalTime;
@@ -54,7 +55,7 @@ class SchedulesPageTest {
         .schedule(
             Schedule.monthly(1, LocalTime.NOON, "UTC", ConsoleFixture.CHARGE.request("alice", "")));
     Map<String, String> form =
-        ConsoleFixture.form(console.get("anna", "/schedules"), "method=\"post\"");
+        ConsoleFixture.form(console.get("anna", "/schedules"), "/schedules\"><input");
     form.put("action", "run");
 
     var preview = console.post("anna", "/schedules", form);
@@ -94,8 +95,8 @@ class SchedulesPageTest {
 
   private String submit(String action) {
     Map<String, String> form =
-        ConsoleFixture.form(console.get("anna", "/schedules"), "method=\"post\"");
+        ConsoleFixture.form(console.get("anna", "/schedules"), "/schedules\"><input");
     form.putAll(Map.of("action", action, "reason", "test"));
-    return console.postAndConfirm("anna", "/schedules", form).body();
+    return console.submit("anna", "/schedules", form).body();
   }
 }

@@ -37,20 +37,22 @@ class WaitingJobsTest {
   void allJobs_arePausedOnlyIfChosen_andCanBeResumed() {
     enqueue(ConsoleFixture.CHARGE, "order-1");
     Map<String, String> form =
-        ConsoleFixture.form(console.get("anna", "/providers"), "method=\"post\"");
+        ConsoleFixture.form(
+            console.get("anna", "/providers"), "<form class=\"inline\" method=\"post\"");
     form.putAll(Map.of("action", "pause", "jobs", "scope", "reason", "incident"));
     assertThat(console.post("anna", "/providers", form).statusCode()).isEqualTo(400);
 
     form.put("jobs", "all");
     assertThat(console.post("anna", "/providers", form).body()).contains("All jobs", "1 job");
-    assertThat(console.postAndConfirm("anna", "/providers", form).body())
+    assertThat(console.submit("anna", "/providers", form).body())
         .contains("<h2>All jobs</h2>")
         .doesNotContain(">active<");
 
-    form = ConsoleFixture.form(console.get("anna", "/providers"), "method=\"post\"");
+    form =
+        ConsoleFixture.form(
+            console.get("anna", "/providers"), "<form class=\"inline\" method=\"post\"");
     form.putAll(Map.of("action", "resume", "reason", "over"));
-    assertThat(console.postAndConfirm("anna", "/providers", form).body())
-        .contains("Resumed.", ">active<");
+    assertThat(console.submit("anna", "/providers", form).body()).contains("Resumed.", ">active<");
   }
 
   @Test
@@ -141,9 +143,10 @@ class WaitingJobsTest {
     assertThat(console.get("olga", job).body()).contains("lookup is down");
 
     Map<String, String> form =
-        ConsoleFixture.form(console.get("anna", "/calls"), "method=\"post\"");
+        ConsoleFixture.form(
+            console.get("anna", "/calls"), "<form class=\"inline\" method=\"post\"");
     form.put("reason", "fixed");
-    assertThat(console.postAndConfirm("anna", "/calls", form).body()).contains("1 call is due now");
+    assertThat(console.submit("anna", "/calls", form).body()).contains("1 call is due now");
     assertThat(console.query("SELECT reconcile_at <= now() FROM durable.dispatch")).isEqualTo("t");
   }
 

@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.springframework.security.config.Customizer.withDefaults;
 
+import com.microsoft.playwright.Browser;
+import com.microsoft.playwright.Page;
 import dev.handofffence.Encryption;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
+import dev.handofffence.testing.Chromium;
 import java.io.IOException;
 import java.net.CookieManager;
 import java.net.URI;
@@ -30,6 +33,7 @@ import java.util.stream.Collectors;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -110,6 +114,15 @@ class ConsoleTest {
       return exemptConsole(login(http, "exempt")).build();
     }
 
+    @Bean
+    @Order(4)
+    SecurityFilterChain withLoginPage(HttpSecurity http) throws Exception {
+      return http.securityMatcher(request -> "login page".equals(request.getHeader(SETUP)))
+          .authorizeHttpRequests(requests -> requests.anyRequest().authenticated())
+          .formLogin(withDefaults())
+          .build();
+    }
+
     private static HttpSecurity login(HttpSecurity http, String setup) throws Exception {
       return http.securityMatcher(request -> setup.equals(request.getHeader(SETUP)))
           .httpBasic(withDefaults());
@@ -158,6 +171,7 @@ class ConsoleTest {
                 "--fence.schema.mode=deploy",
                 "--fence.console.path=/admin/fence",
                 "--fence.console.roles.view=SUPPORT",
+                "--fence.console.roles.read-payloads=SUPPORT",
                 "--fence.console.roles.operate=PAYMENTS,DIRECTORS"));
     for (String service : List.of("owner", "dispatcher", "operator", "viewer")) {
       String role = "fence_console_" + service;
@@ -194,6 +208,63 @@ class ConsoleTest {
   }
 
   @Test
+  @Tag("slow")
+  void eachRole_canDoItsWorkInABrowser() {
+    application
+        .getBean(WorkQueue.class)
+        .enqueueAndCommit(
+            Ping.CONTRACT.request("order-77", "").label("customer", "jo@example.com"));
+
+    try (Chromium chromium = Chromium.start()) {
+      assertThat(logIn(chromium, "carl").content()).contains("carl may not access the console");
+
+      Page support = logIn(chromium, "vera");
+      search(support, "jo@example.com");
+      support.getByText("order-77").waitFor();
+      assertThat(support.url()).doesNotContain("example.com");
+      assertThat(support.content()).doesNotContain("Bulk action");
+
+      Page payments = logIn(chromium, "anna");
+      search(payments, "jo@example.com");
+      payments.getByText("Labels were not searched").waitFor();
+      search(payments, "order-77");
+      payments.getByLabel("Cancel job").check();
+      payments.locator("form.actions button").click();
+      // The second submission is that of a user who goes back, unsure whether the first has worked.
+      for (int submission = 0; submission < 2; submission++) {
+        payments.getByLabel("Reason").fill("ordered by mistake");
+        payments.getByLabel("I have read the warning").check();
+        payments.locator("#confirmation button").click();
+        payments.getByText("Action applied.").waitFor();
+        payments.goBack();
+      }
+
+      support.getByText("order-77").click();
+      support.getByText("You have read-only access").waitFor();
+      assertThat(support.content()).containsOnlyOnce("anna: ordered by mistake");
+    }
+  }
+
+  private static Page logIn(Chromium chromium, String user) {
+    Page page =
+        chromium
+            .open(new Browser.NewContextOptions().setExtraHTTPHeaders(Map.of(SETUP, "login page")))
+            .newPage();
+    String port = application.getEnvironment().getProperty("local.server.port");
+    page.navigate("http://localhost:" + port + BASE + "/workers");
+    page.locator("[name=username]").fill(user);
+    page.locator("[name=password]").fill(user);
+    page.locator("[name=password]").press("Enter");
+    page.waitForURL(url -> url.contains(BASE));
+    return page;
+  }
+
+  private static void search(Page page, String text) {
+    page.locator("[name=q]").fill(text);
+    page.locator("[name=q]").press("Enter");
+  }
+
+  @Test
   void statelessCsrfSetup_refusesActionsWithoutTheExemption() {
     headers.put(SETUP, "stateless");
     String page = "/work/" + enqueue("order-2");
@@ -226,6 +297,7 @@ class ConsoleTest {
     assertThat(get("vera", page).body()).doesNotContain("ordered by mistake");
 
     assertThat(post("anna", page, form).statusCode()).isEqualTo(303);
+    assertThat(post("vera", "/search", Map.of("q", setup)).statusCode()).isEqualTo(303);
 
     Map<String, String> retry = form(get("anna", page));
     retry.putAll(Map.of("action", "retry", "includeCanceled", "yes"));

@@ -1,4 +1,4 @@
-package dev.handofffence.console;
+package dev.handofffence.testing;
 
 import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.BrowserContext;
@@ -23,11 +23,12 @@ import org.junit.jupiter.api.Assumptions;
  * instead, set the system property {@code fence.browser} to {@code required} or to the path of a
  * browser.
  */
-final class Chromium implements AutoCloseable {
+public final class Chromium implements AutoCloseable {
 
   private static final String BROWSER_PROPERTY = System.getProperty("fence.browser", "");
   private static final int MIN_NODE_VERSION = 20;
-  private static final double TIMEOUT_MILLIS = 300_000;
+  private static final double TIMEOUT_MILLIS =
+      Integer.getInteger("fence.browser.timeoutMillis", 300_000);
 
   private final Playwright playwright;
   private final Browser browser;
@@ -37,7 +38,7 @@ final class Chromium implements AutoCloseable {
     this.browser = browser;
   }
 
-  static Chromium start() {
+  public static Chromium start() {
     Path executable =
         BROWSER_PROPERTY.isEmpty() || BROWSER_PROPERTY.equals("required")
             ? onPath("chromium", "chromium-browser", "google-chrome")
@@ -97,7 +98,7 @@ final class Chromium implements AutoCloseable {
   }
 
   /** Opens an isolated browser context. */
-  BrowserContext open(Browser.NewContextOptions options) {
+  public BrowserContext open(Browser.NewContextOptions options) {
     BrowserContext context = browser.newContext(options);
     context.setDefaultTimeout(TIMEOUT_MILLIS);
     return context;
