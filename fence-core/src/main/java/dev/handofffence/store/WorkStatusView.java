@@ -43,9 +43,8 @@ public final class WorkStatusView extends TableImpl<Record> {
   public final TableField<Record, WorkState> STATE = column(WORK_STATUS.STATE, WorkState.class);
 
   /**
-   * Whether the effect has happened. After a failover that has lost a send, this column can wrongly
-   * say {@code NO} until the library has recorded the failover. Base decisions on {@link
-   * dev.handofffence.Work#effect}.
+   * Whether the effect has happened. After a failover that may have lost a send, {@code NO} is
+   * shown as {@code UNKNOWN} until the job has been reviewed.
    */
   public final TableField<Record, Effect> EFFECT = column(WORK_STATUS.EFFECT, Effect.class);
 

@@ -92,9 +92,8 @@ class ThreatModelTest {
 
       assertThat(columnsWith("SELECT", viewer.name())).contains("work.payload");
       assertThat(writableRelations(viewer.name())).isEmpty();
-      // These store what the server exposes of its identity, and the counts that processes share.
-      assertThat(writingFunctions(viewer.name()))
-          .containsExactly("pending_failover", "recent_counts");
+      // It stores the counts that processes share.
+      assertThat(writingFunctions(viewer.name())).containsExactly("recent_counts");
     }
   }
 

@@ -103,7 +103,7 @@ record Urgency(WorkStatistics statistics, List<ProviderView> providers) {
 
   /** The condition of {@code FenceFailoverDetected}. */
   static boolean isUrgent(FailoverView failover) {
-    return failover.acknowledgedAt().isEmpty() && !failover.hasIntactSends();
+    return failover.acknowledgedAt().isEmpty();
   }
 
   static long jobs(List<WorkCount> counts) {
