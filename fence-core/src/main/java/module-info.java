@@ -15,6 +15,7 @@ module dev.handofffence {
   requires static com.fasterxml.jackson.databind; // Jackson 2 or 3, only for JSON
   requires static tools.jackson.databind;
   requires static com.google.crypto.tink; // only for TinkEncryption
+  requires static de.siegmar.fastcsv; // only for SettlementFormat
   requires static jakarta.xml.bind; // annotations on jOOQ's classes, needed by javadoc
   requires static transitive com.google.errorprone.annotations;
   requires static transitive org.jspecify; // @Nullable appears in public signatures

@@ -52,6 +52,9 @@
   <changeSet id="V16" author="handoff-fence" dbms="postgresql">
     <sqlFile path="durable/migration/V16__synchronous_confirmation.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
   </changeSet>
+  <changeSet id="V17" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V17__amount_conflicts.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  </changeSet>
   <changeSet id="V19" author="handoff-fence" dbms="postgresql">
     <sqlFile path="durable/migration/V19__urgent_schedules.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
   </changeSet>

@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Amount;
 import java.util.List;
 import java.util.UUID;
 
@@ -18,12 +19,11 @@ public interface SettlementResult {
   long resolved();
 
   /**
-   * {@return the listed jobs with more than one operation, such as a customer who was charged
-   * twice}
+   * {@return the listed jobs with more than one operation, or with several applied lines for one}
    */
   List<Job> duplicates();
 
-  /** {@return the lines that match no job, whatever their status, each once} */
+  /** {@return the lines that match no job, whatever their status, without copies} */
   List<SettlementLine> withoutJob();
 
   /** {@return the jobs that succeeded in the period, and that no report has listed} */
@@ -35,12 +35,67 @@ public interface SettlementResult {
    */
   List<Job> contradicted();
 
-  /** {@return whether the report and the store agree, so that all lists are empty} */
+  /** {@return the lines that have another amount or currency than their job} */
+  List<AmountDifference> amountDifferences();
+
+  /** {@return the number of lines whose amount was compared with that of their job} */
+  long compared();
+
+  /**
+   * {@return the number of lines that have a job, but could not be compared because either has no
+   * amount} A purged job has none. Rejected lines are not counted.
+   */
+  long uncompared();
+
+  /** {@return the totals of each currency, sorted by its code} */
+  List<Total> totals();
+
+  /** {@return whether the report and the store agree, so that there is no discrepancy} */
   default boolean agrees() {
     return duplicates().isEmpty()
         && withoutJob().isEmpty()
         && missing().isEmpty()
-        && contradicted().isEmpty();
+        && contradicted().isEmpty()
+        && amountDifferences().isEmpty();
+  }
+
+  /**
+   * A line that has another amount than its job.
+   *
+   * <p>Immutable, and compared by value. {@code toString()} omits the reference and the amounts.
+   */
+  interface AmountDifference {
+    /** {@return the job} */
+    Job job();
+
+    /** {@return the line's reference} */
+    String reference();
+
+    /** {@return the job's amount} */
+    Amount expected();
+
+    /** {@return the line's amount} */
+    Amount reported();
+  }
+
+  /**
+   * The sums of the lines in one currency, with the signs that the report gives them. A copy of a
+   * line counts once, and a rejected line not at all.
+   *
+   * <p>Immutable, and compared by value.
+   */
+  interface Total {
+    /** {@return the sum of the applied lines} */
+    Amount applied();
+
+    /** {@return the sum of the pending lines} */
+    Amount pending();
+
+    /** {@return the sum of the reversed lines} */
+    Amount reversed();
+
+    /** {@return the part of the other three sums that matches no job} */
+    Amount withoutJob();
   }
 
   /**

@@ -116,6 +116,13 @@ public final class Jobs {
 
   /** Writes the changes of jobs that were locked before they were read, and wakes idle workers. */
   public static void write(Connection transaction, List<Change> changes) throws SQLException {
+    writeQuietly(transaction, changes);
+    changes.stream().filter(change -> !change.isEmpty()).forEach(Jobs::log);
+  }
+
+  /** Like {@link #write}, for a caller that reports the conflicts itself. */
+  public static void writeQuietly(Connection transaction, List<Change> changes)
+      throws SQLException {
     List<Change> writes = changes.stream().filter(change -> !change.isEmpty()).toList();
     if (!writes.isEmpty()) {
       RoundTrip roundTrip = JobSql.write(JobSql.acceptAll(new RoundTrip(), writes), writes);
@@ -123,7 +130,6 @@ public final class Jobs {
         roundTrip.add(Script.of(WakeSql.NOTIFY_IF_IDLE), new Binds());
       }
       roundTrip.send(transaction);
-      writes.forEach(Jobs::log);
     }
   }
 

@@ -76,6 +76,7 @@ final class ConflictSection implements Submission {
     return Html.of(
         """
         The report can be a late copy of an earlier one, or it can mean that the outcome has changed again.
+        A return can also have a reference of its own.
         Look up the operation at the provider. If the effect shown here is right, acknowledge the conflict.
         Otherwise, first run <code>fence work {} {}</code> with <code>--applied</code>, <code>--rejected</code> or <code>--reversed</code>.""",
         conflict.work().effect() == Effect.UNKNOWN ? "resolve" : "correct",

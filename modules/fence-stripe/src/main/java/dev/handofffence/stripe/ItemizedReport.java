@@ -3,9 +3,11 @@ package dev.handofffence.stripe;
 import de.siegmar.fastcsv.reader.CsvParseException;
 import de.siegmar.fastcsv.reader.CsvReader;
 import de.siegmar.fastcsv.reader.CsvRecord;
+import dev.handofffence.Amount;
 import dev.handofffence.FenceException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
@@ -14,6 +16,7 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -28,31 +31,42 @@ final class ItemizedReport {
   private static final String PAYMENT_INTENT = "payment_intent_id";
   private static final String METHOD = "payment_method_type";
 
+  // The amount and currency of the request, and those in the account's balance.
+  private static final String AMOUNT = "customer_facing_amount";
+  private static final String CURRENCY = "customer_facing_currency";
+  private static final String GROSS = "gross";
+  private static final String BALANCE_CURRENCY = "currency";
+
   /**
    * The kinds whose metadata the report needs. A hold (a payment that only reserves the amount)
    * uses the same metadata keys as a payment, and a cancellation has none.
    */
   private static final List<Kind> WITH_METADATA = List.of(Kind.PAYMENT, Kind.CAPTURE, Kind.REFUND);
 
-  static final List<String> COLUMNS =
+  private static final List<String> REQUIRED =
       Stream.concat(
               Stream.of(CREATED, CATEGORY, SOURCE, PAYMENT_INTENT, METHOD),
               WITH_METADATA.stream().flatMap(kind -> entries(kind).map(name -> column(kind, name))))
+          .toList();
+
+  static final List<String> COLUMNS =
+      Stream.concat(REQUIRED.stream(), Stream.of(AMOUNT, CURRENCY, GROSS, BALANCE_CURRENCY))
           .toList();
 
   /**
    * A job's operation that a row is about.
    *
    * @param provesSuccess whether Stripe writes such a row only after a success
+   * @param amount empty unless the row has the amount that the job has requested
    */
-  record Item(JobTypes.Job job, String id, boolean provesSuccess) {}
+  record Item(JobTypes.Job job, String id, boolean provesSuccess, Optional<Amount> amount) {}
 
   private final List<String> header;
   private final JobTypes types;
   private final List<Item> items = new ArrayList<>();
 
   private ItemizedReport(List<String> header, JobTypes types) {
-    List<String> missing = COLUMNS.stream().filter(column -> !header.contains(column)).toList();
+    List<String> missing = REQUIRED.stream().filter(column -> !header.contains(column)).toList();
     if (!missing.isEmpty()) {
       throw invalid(
           "lacks the columns " + missing + "; create it with StripeSettlements.columns()");
@@ -115,8 +129,33 @@ final class ItemizedReport {
       if (!field(row, idColumn).matches("\\w{1,255}")) {
         throw malformed(row, idColumn);
       }
-      items.add(new Item(job, field(row, idColumn), provesSuccess));
+      items.add(new Item(job, field(row, idColumn), provesSuccess, amount(row, job.kind())));
     }
+  }
+
+  /**
+   * A dispute can be for a part of a payment, and so can a capture. Only the balance shows what was
+   * captured, and that cannot be compared after a conversion. No row has the amount of a hold.
+   */
+  private Optional<Amount> amount(CsvRecord row, Kind kind) {
+    String currency = optional(row, CURRENCY);
+    boolean isCapture = kind == Kind.CAPTURE;
+    String column = isCapture ? GROSS : AMOUNT;
+    if (!List.of("charge", "refund").contains(field(row, CATEGORY))
+        || !kind.hasBalanceRows()
+        || optional(row, column).isEmpty()
+        || (isCapture && !currency.equals(optional(row, BALANCE_CURRENCY)))) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(Amount.of(new BigDecimal(field(row, column)), currency));
+    } catch (NumberFormatException | FenceException e) {
+      throw malformed(row, column + " and " + CURRENCY);
+    }
+  }
+
+  private String optional(CsvRecord row, String column) {
+    return header.contains(column) ? field(row, column) : "";
   }
 
   private Instant createdAt(CsvRecord row) {

@@ -62,7 +62,10 @@ public sealed interface StripeSettlements permits DefaultStripeSettlements {
         null);
   }
 
-  /** {@return the columns that a report must have, in any order; others are ignored} */
+  /**
+   * {@return the columns that a report should have, in any order; others are ignored} Without the
+   * last four, amounts are not compared.
+   */
   static List<String> columns() {
     return ItemizedReport.COLUMNS;
   }

@@ -3,6 +3,7 @@ package dev.handofffence.stripe;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.handofffence.Amount;
 import dev.handofffence.Effect;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkState;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -60,6 +62,9 @@ class StripeSettlementsTest extends StripeFixture {
   private static final String HEADER =
       "created_utc,description,reporting_category,source_id,payment_intent_id,payment_method_type,"
           + String.join(",", METADATA);
+
+  private static final String AMOUNTS =
+      ",customer_facing_amount,customer_facing_currency,gross,currency";
 
   private final List<String> rows = new ArrayList<>();
   private Path file;
@@ -105,7 +110,35 @@ class StripeSettlementsTest extends StripeFixture {
     assertThat(operator.settlements().foreignOperations()).isEmpty();
     assertThat(lookups)
         .doesNotContain("/v1/payment_intents/" + paid, "/v1/payment_intents/" + captured);
-    assertThat(HEADER).contains(StripeSettlements.columns());
+    assertThat(HEADER + AMOUNTS).contains(StripeSettlements.columns());
+  }
+
+  @Test
+  void amounts_areComparedInTheCurrencyOfTheRequest() throws IOException {
+    Function<Object, Amount> amount = payload -> Amount.ofMinorUnits(1999, "usd");
+    String converted = run(CHARGE.amount(amount), CARD);
+    row("charge", "ch_1", converted, "card", "19.99,usd,18.20,eur");
+    String tenfold = run(CHARGE.amount(amount), CARD);
+    row("charge", "ch_2", tenfold, "card", "199.90,usd,199.90,usd");
+    String disputed = run(CHARGE.amount(amount), CARD);
+    stripe.dispute(disputed, "fraudulent");
+    row("charge", "ch_3", disputed, "card", "19.99,usd,19.99,usd");
+    row("dispute", "dp_1", disputed, "card", "5.00,usd,-5.00,usd");
+    row(
+        "refund",
+        run(REFUND.amount(amount), converted),
+        converted,
+        "card",
+        "-19.99,usd,-18.20,eur");
+    String held = run(HOLD.amount(payload -> Amount.ofMinorUnits(5000, "usd")), CARD);
+    row("charge", "ch_4", run(CAPTURE.amount(amount), held), "card", "50.00,usd,19.99,usd");
+
+    SettlementResult result = check(HEADER + AMOUNTS + "\n" + String.join("\n", rows));
+
+    assertThat(result.amountDifferences()).map(each -> each.reference()).containsExactly(tenfold);
+    assertThat(result.compared()).isEqualTo(5);
+    assertThat(result.duplicates()).isEmpty();
+    assertThat(operator.conflicts()).hasSize(1);
   }
 
   @ParameterizedTest
@@ -313,6 +346,11 @@ class StripeSettlementsTest extends StripeFixture {
                 metadata)
             .map(field -> field.isEmpty() ? "" : '"' + field + '"')
             .collect(Collectors.joining(",")));
+  }
+
+  private void row(String category, String source, String payment, String method, String amounts) {
+    row(category, source, payment, method);
+    rows.add(rows.remove(rows.size() - 1) + "," + amounts);
   }
 
   private String parameter(String id, String name) {

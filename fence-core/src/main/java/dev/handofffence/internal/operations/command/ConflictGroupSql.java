@@ -52,7 +52,9 @@ final class ConflictGroupSql {
       field(
           select(ALL_PROVIDER_KEYS.CONTRACT_NAME)
               .from(ALL_PROVIDER_KEYS)
-              .where(ScopedSql.isSameJob(ALL_PROVIDER_KEYS, OPEN_CONFLICT)));
+              .where(
+                  ScopedSql.isJob(
+                      ALL_PROVIDER_KEYS, OPEN_CONFLICT.SCOPE_KEY, OPEN_CONFLICT.JOB_ID)));
 
   private static final Field<String> GROUP_OF_CONFLICT = id(CONTRACT, OPEN_CONFLICT.KIND);
 
@@ -70,7 +72,7 @@ final class ConflictGroupSql {
   private static final Table<?> PAGE =
       select(OPEN_CONFLICT.fields())
           .from(OPEN_CONFLICT)
-          .where(OPEN_CONFLICT.RECORDED_AT.le(UNTIL))
+          .where(OPEN_CONFLICT.OPENED_AT.le(UNTIL))
           // Rules out the other kinds before their jobs are read.
           .and("pg_catalog.strpos({0}, {1}) > 0", GROUP, OPEN_CONFLICT.KIND)
           .and(GROUP_OF_CONFLICT.eq(GROUP))
@@ -128,9 +130,9 @@ final class ConflictGroupSql {
 
   private static Statement jobsInConflict() {
     Table<?> conflict =
-        select(OPEN_CONFLICT.WORK_ID)
+        select(OPEN_CONFLICT.JOB_ID)
             .from(OPEN_CONFLICT)
-            .where(ScopedSql.isJob(OPEN_CONFLICT, SCOPE_KEYS.field(), WORK_IDS.field()))
+            .where(ConflictSql.isOfJob(SCOPE_KEYS.field(), WORK_IDS.field()))
             .limit(inline(1))
             .asTable("found");
     return Statement.ofRows(select(conflict.fields()).from(JOBS.table(), lateral(conflict)));

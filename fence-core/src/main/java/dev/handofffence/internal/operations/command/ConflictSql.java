@@ -57,10 +57,7 @@ final class ConflictSql {
 
   static final List<Field<?>> ORDER =
       List.of(
-          OPEN_CONFLICT.RECORDED_AT,
-          OPEN_CONFLICT.WORK_ID,
-          OPEN_CONFLICT.ENTRY,
-          OPEN_CONFLICT.KIND);
+          OPEN_CONFLICT.OPENED_AT, OPEN_CONFLICT.JOB_ID, OPEN_CONFLICT.ENTRY, OPEN_CONFLICT.KIND);
 
   /** One page of the open conflicts of all scopes. */
   private static final Table<?> PAGE =
@@ -72,7 +69,8 @@ final class ConflictSql {
   /** Reads the conflicts with their jobs and outcomes. Must follow {@link #USE_SCOPES}. */
   static final Statement LIST = conflicts(PAGE);
 
-  static final Statement OF_JOB = conflicts(newest(isBoundJob(OPEN_CONFLICT)));
+  static final Statement OF_JOB =
+      conflicts(newest(isOfJob(ScopedSql.SCOPE_KEY, ScopedSql.WORK_ID)));
 
   /**
    * Deletes a conflict and adds a history entry to its job. Returns a row if the conflict existed.
@@ -80,6 +78,11 @@ final class ConflictSql {
   static final Statement ACKNOWLEDGE = delete();
 
   private ConflictSql() {}
+
+  /** The view's columns {@code work_id} and {@code recorded_at} omit a kind of conflict. */
+  static Condition isOfJob(Field<Long> scopeKey, Field<UUID> workId) {
+    return OPEN_CONFLICT.SCOPE_KEY.eq(scopeKey).and(OPEN_CONFLICT.JOB_ID.eq(workId));
+  }
 
   private static Table<?> newest(Condition filter) {
     return select(OPEN_CONFLICT.fields())
@@ -101,7 +104,7 @@ final class ConflictSql {
 
   static Statement conflicts(Table<?> page) {
     Field<Long> scopeKey = column(page, CONFLICT.SCOPE_KEY);
-    Field<UUID> workId = column(page, CONFLICT.WORK_ID);
+    Field<UUID> workId = column(page, OPEN_CONFLICT.JOB_ID);
     Field<Integer> entry = column(page, CONFLICT.ENTRY);
     Table<?> job =
         WorkViewSql.selectJob(scopeKey, workId)
@@ -115,7 +118,7 @@ final class ConflictSql {
             .offset(inline(0)) // keeps the planner from joining whole tables
             .asTable("reported");
     return Statement.ofRows(
-        select(entry, column(page, CONFLICT.KIND), column(page, CONFLICT.RECORDED_AT))
+        select(entry, column(page, CONFLICT.KIND), column(page, OPEN_CONFLICT.OPENED_AT))
             .select(outcome.fields())
             .select(job.fields())
             .from(page, lateral(job), lateral(outcome))
@@ -148,7 +151,7 @@ final class ConflictSql {
         row.get(CONFLICT.ENTRY),
         Enums.of(WorkConflict.Kind.class, row.get(CONFLICT.KIND)),
         StoreConflicts.isResolutionRequired(job.state(), job.effect()),
-        row.get(CONFLICT.RECORDED_AT),
+        row.get(OPEN_CONFLICT.OPENED_AT),
         row.get(OUTCOME.SOURCE),
         Optional.ofNullable(row.get(OUTCOME.REFERENCE)),
         Optional.ofNullable(row.get(OUTCOME.RESULT))

@@ -59,7 +59,7 @@ public record StoreConflictGroups(
     return Set.copyOf(
         context
             .query(ScopedSql.USE_SCOPE, ConflictGroupSql.JOBS_IN_CONFLICT, binds)
-            .map(row -> row.get(OPEN_CONFLICT.WORK_ID)));
+            .map(row -> row.get(OPEN_CONFLICT.JOB_ID)));
   }
 
   private static Binds page(String group, Instant until, int offset, int limit) {

@@ -1,0 +1,151 @@
+package dev.handofffence.operator;
+
+import static dev.handofffence.internal.validation.Arguments.invalid;
+import static dev.handofffence.internal.validation.Arguments.once;
+
+import dev.handofffence.Amount;
+import java.io.IOException;
+import java.io.InputStream;
+import java.math.BigDecimal;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.text.Normalizer;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * The implementation of {@link SettlementFormat}.
+ *
+ * @param names the columns that were given a name
+ * @param statuses the values that were given a meaning, {@linkplain #normalize normalized}
+ * @param amounts empty if amounts are not read
+ */
+record DefaultSettlementFormat(
+    Map<Column, List<String>> names,
+    Map<String, Status> statuses,
+    boolean isAllApplied,
+    Optional<AmountNotation> amounts,
+    Optional<String> currency,
+    Charset encoding)
+    implements SettlementFormat {
+
+  static final SettlementFormat DEFAULT =
+      new DefaultSettlementFormat(
+          Map.of(), Map.of(), false, Optional.empty(), Optional.empty(), StandardCharsets.UTF_8);
+
+  private static final Pattern INSIGNIFICANT = Pattern.compile("[\\s\\p{Z}\\p{Cf}_-]");
+
+  /** Returns the form in which column names and statuses are compared. */
+  static String normalize(String text) {
+    return INSIGNIFICANT
+        .matcher(Normalizer.normalize(text, Normalizer.Form.NFC))
+        .replaceAll("")
+        .toLowerCase(Locale.ROOT);
+  }
+
+  @Override
+  public SettlementFormat column(Column column, String name) {
+    List<String> known = names.getOrDefault(column, List.of());
+    if (normalize(name).isEmpty()) {
+      throw invalid("the name of the column " + defaultName(column) + " must not be empty");
+    } else if (known.contains(name)) {
+      return this;
+    } else if (!known.isEmpty() && column != Column.AMOUNT) {
+      throw invalid(
+          "the column %s is already named %s".formatted(defaultName(column), known.get(0)));
+    }
+    Map<Column, List<String>> changed = new EnumMap<>(Column.class);
+    changed.putAll(names);
+    changed.put(column, Stream.concat(known.stream(), Stream.of(name)).toList());
+    return new DefaultSettlementFormat(
+        changed, statuses, isAllApplied, amounts, currency, encoding);
+  }
+
+  @Override
+  public SettlementFormat status(String value, Status meaning) {
+    Map<String, Status> changed = new HashMap<>(statuses);
+    Status known = changed.put(normalize(value), Objects.requireNonNull(meaning, "meaning"));
+    if (known != null && known != meaning) {
+      throw invalid("the status \"%s\" already means %s".formatted(value, defaultName(known)));
+    }
+    return new DefaultSettlementFormat(names, changed, isAllApplied, amounts, currency, encoding);
+  }
+
+  @Override
+  public SettlementFormat allApplied() {
+    return new DefaultSettlementFormat(names, statuses, true, amounts, currency, encoding);
+  }
+
+  @Override
+  public SettlementFormat decimalMark(char mark) {
+    if (mark != '.' && mark != ',') {
+      throw invalid("the decimal mark must be a period or a comma");
+    }
+    return reading(mark == '.' ? AmountNotation.DECIMAL_POINT : AmountNotation.DECIMAL_COMMA);
+  }
+
+  @Override
+  public SettlementFormat minorUnits() {
+    return reading(AmountNotation.MINOR_UNITS);
+  }
+
+  private SettlementFormat reading(AmountNotation notation) {
+    Optional<AmountNotation> only = Optional.of(once("notation of amounts", amounts, notation));
+    return new DefaultSettlementFormat(names, statuses, isAllApplied, only, currency, encoding);
+  }
+
+  @Override
+  public SettlementFormat currency(String code) {
+    String known = Amount.of(BigDecimal.ZERO, code).currency().getCurrencyCode();
+    return new DefaultSettlementFormat(
+        names, statuses, isAllApplied, amounts, Optional.of(known), encoding);
+  }
+
+  @Override
+  public SettlementFormat encoding(Charset charset) {
+    Objects.requireNonNull(charset, "charset");
+    return new DefaultSettlementFormat(names, statuses, isAllApplied, amounts, currency, charset);
+  }
+
+  @Override
+  public SettlementFile read(InputStream bytes) throws IOException {
+    if (amounts.isEmpty()
+        && (names.containsKey(Column.AMOUNT)
+            || names.containsKey(Column.CURRENCY)
+            || currency.isPresent())) {
+      throw invalid(
+          "to read amounts, declare their decimal mark (--decimal-mark), or that they are in minor units (--minor-units)");
+    }
+    try {
+      return new ReportLines(this, CsvRows.open(bytes, encoding, requiredNames()));
+    } catch (NoClassDefFoundError e) {
+      throw new IllegalStateException(
+          "Reading a settlement file needs the dependency de.siegmar:fastcsv", e);
+    }
+  }
+
+  /** Returns the names under which a column is looked for. */
+  List<String> namesOf(Column column) {
+    return names.getOrDefault(column, List.of(defaultName(column)));
+  }
+
+  /** Returns the names by which the header is recognized. */
+  private List<String> requiredNames() {
+    return Stream.of(Column.values())
+        .filter(column -> column == Column.REFERENCE || names.containsKey(column))
+        .flatMap(column -> namesOf(column).stream())
+        .distinct()
+        .toList();
+  }
+
+  static String defaultName(Enum<?> constant) {
+    return constant.name().toLowerCase(Locale.ROOT);
+  }
+}

@@ -1,0 +1,155 @@
+package dev.handofffence.operator;
+
+import com.google.errorprone.annotations.CheckReturnValue;
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.Charset;
+
+/**
+ * Says how to read a provider's CSV export as it was downloaded. Immutable; usually declared as a
+ * constant.
+ *
+ * <pre>{@code
+ * static final SettlementFormat BANK =
+ *     SettlementFormat.csv()
+ *         .column(Column.REFERENCE, "Bank reference")
+ *         .column(Column.PROVIDER_KEY, "End-to-end ID")
+ *         .status("Booked", Status.APPLIED)
+ *         .decimalMark(',');
+ * }</pre>
+ *
+ * <p>The separator can be a comma, a semicolon, a tab or a vertical bar. The header is the first
+ * line that has the reference and all named columns. Lines above it, empty lines and other columns
+ * are skipped. Column names and statuses are compared without letter case, spaces, hyphens and
+ * underscores.
+ */
+public sealed interface SettlementFormat permits DefaultSettlementFormat {
+
+  /** What a column holds. Unless it is given another name, it has the name of its constant. */
+  enum Column {
+    /** The provider's ID of the operation. Only this column is required. */
+    REFERENCE,
+    /** The key that was sent, with or without hyphens. Any other text counts as no key. */
+    PROVIDER_KEY,
+    /** What became of the operation. */
+    STATUS,
+    /** The reason for a rejection or a reversal. */
+    CODE,
+    /**
+     * The {@linkplain SettlementLine#amount(dev.handofffence.Amount) amount}, which may be empty.
+     */
+    AMOUNT,
+    /** The ISO 4217 code of the amount's currency. */
+    CURRENCY,
+    /** The provider's {@linkplain SettlementLine#lineId(String) ID of the line} itself. */
+    LINE_ID
+  }
+
+  /** What a status means. Unless it is given another meaning, the name of a constant means it. */
+  enum Status {
+    /** The line is {@link SettlementLine#applied}. */
+    APPLIED,
+    /** The line is {@link SettlementLine#pending}. */
+    PENDING,
+    /** The line is {@link SettlementLine#rejected}. */
+    REJECTED,
+    /** The line is {@link SettlementLine#reversed}. */
+    REVERSED,
+    /** The line is only counted. This meaning must always be given. */
+    IGNORE
+  }
+
+  /** {@return the format of a UTF-8 file with the default names, whose amounts are not read} */
+  static SettlementFormat csv() {
+    return DefaultSettlementFormat.DEFAULT;
+  }
+
+  /**
+   * Names a column, which the file must then have. Only {@link Column#AMOUNT} can have several, for
+   * a file with one column for debits and one for credits.
+   *
+   * @param column what the column holds
+   * @param name its name in the header
+   * @return a copy with this column
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the column already has another name
+   */
+  @CheckReturnValue
+  SettlementFormat column(Column column, String name);
+
+  /**
+   * Gives a value of the status column its meaning.
+   *
+   * @param value the value in the file, which may be empty
+   * @param meaning its meaning
+   * @return a copy with this status
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the value already has another meaning
+   */
+  @CheckReturnValue
+  SettlementFormat status(String value, Status meaning);
+
+  /**
+   * States that a file without a status column lists only applied operations. A file with other
+   * columns is refused without this statement, because one of them may mark a payment as failed.
+   *
+   * @return a copy with this statement
+   */
+  @CheckReturnValue
+  SettlementFormat allApplied();
+
+  /**
+   * Reads the amounts in major units, such as euros. They may have a sign, thousands separators and
+   * the currency's code or symbol.
+   *
+   * @param mark a period or a comma
+   * @return a copy that reads amounts
+   * @throws FenceException {@link Problem#INVALID_REQUEST} for any other character, or if the
+   *     format already reads amounts in another way
+   */
+  @CheckReturnValue
+  SettlementFormat decimalMark(char mark);
+
+  /**
+   * Reads the amounts as whole numbers of {@linkplain dev.handofffence.Amount#ofMinorUnits minor
+   * units}, such as cents.
+   *
+   * @return a copy that reads amounts
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the format has a decimal mark
+   */
+  @CheckReturnValue
+  SettlementFormat minorUnits();
+
+  /**
+   * Sets the currency of all amounts, for a file without a currency column.
+   *
+   * @param code an ISO 4217 code
+   * @return a copy with this currency
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the code is unknown
+   */
+  @CheckReturnValue
+  SettlementFormat currency(String code);
+
+  /**
+   * Sets the encoding of a file without a byte order mark. It matters only in the columns that are
+   * used. Default: UTF-8.
+   *
+   * @param charset the encoding
+   * @return a copy with this encoding
+   */
+  @CheckReturnValue
+  SettlementFormat encoding(Charset charset);
+
+  /**
+   * Reads the header of a file, which must end within its first 64 KB. The lines are read later, as
+   * they are consumed. This needs the optional dependency {@code de.siegmar:fastcsv}, 4.4 or later.
+   *
+   * @param bytes the file; the caller closes the stream after the lines have been consumed
+   * @return the file's lines
+   * @throws IOException if the stream cannot be read
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the format is incomplete, or the
+   *     header does not fit it
+   * @throws IllegalStateException if FastCSV is missing
+   */
+  SettlementFile read(InputStream bytes) throws IOException;
+}

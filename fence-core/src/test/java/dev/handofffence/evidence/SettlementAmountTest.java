@@ -1,0 +1,225 @@
+package dev.handofffence.evidence;
+
+import static dev.handofffence.evidence.Shop.ORDER;
+import static dev.handofffence.operator.WorkConflict.Kind.AMOUNT_DIFFERS;
+import static dev.handofffence.operator.WorkConflict.Kind.DUPLICATE_EFFECT;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
+
+import dev.handofffence.Amount;
+import dev.handofffence.Effect;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.evidence.Bank.Reply;
+import dev.handofffence.fixture.Keys;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.Settlement;
+import dev.handofffence.operator.SettlementLine;
+import dev.handofffence.operator.SettlementResult;
+import dev.handofffence.operator.SettlementResult.AmountDifference;
+import dev.handofffence.operator.WorkOperator;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests reports whose outcomes are right, but which book too much, too little or too often. */
+class SettlementAmountTest {
+
+  private static final AuditInfo AUDIT = AuditInfo.reason("daily report").actor("anna");
+  private static final Settlement PAST =
+      Settlement.of(Shop.CONTRACT, Instant.EPOCH, Instant.ofEpochSecond(1));
+
+  @AutoClose private final Shop shop = new Shop();
+  private final WorkOperator operator = shop.store.operator();
+
+  @BeforeEach
+  void declareAmounts() {
+    shop.deploy(Shop.contract(ProviderSafety.MANUAL_RESOLUTION).amount(order -> euros(1000)));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1000, EUR, true", "-1000, EUR, true", "10000, EUR, false", "1000, USD, false"})
+  void otherAmount_isAConflict_thatChangesNoEffect(long cents, String currency, boolean agrees) {
+    shop.attempt(ORDER, Reply.PAY_THEN_TIME_OUT);
+    Amount reported = Amount.ofMinorUnits(cents, currency);
+    SettlementLine line = applied(ORDER).amount(reported);
+
+    SettlementResult preview = shop.reconcile(true, line);
+    SettlementResult result = shop.reconcile(false, line);
+
+    assertThat(result).isEqualTo(preview);
+    assertThat(result.agrees()).isEqualTo(agrees);
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
+    assertThat(shop.conflicts(ORDER)).isEqualTo(agrees ? List.of() : List.of(AMOUNT_DIFFERS));
+    assertThat(result.amountDifferences())
+        .extracting(
+            each -> each.job().key(), AmountDifference::expected, AmountDifference::reported)
+        .isEqualTo(agrees ? List.of() : List.of(tuple(ORDER, euros(1000), reported)));
+  }
+
+  @Test
+  void acknowledgedDifference_staysClosed_butAShortReturnIsNews() {
+    shop.attempt(ORDER);
+    SettlementLine tenfold = applied(ORDER).amount(euros(10_000));
+    shop.reconcile(false, tenfold);
+    assertThat(operator.conflictGroups().jobsInConflict(List.of(shop.view(ORDER)))).hasSize(1);
+    assertThat(operator.conflicts().get(0).reference()).contains(tenfold.reference());
+    assertThat(operator.acknowledge(operator.conflicts().get(0), AUDIT)).isTrue();
+
+    assertThat(shop.reconcile(false, tenfold).amountDifferences()).hasSize(1);
+    assertThat(shop.conflicts(ORDER)).isEmpty();
+
+    shop.reconcile(false, SettlementLine.reversed("AC04", tenfold.reference()).amount(euros(700)));
+    assertThat(shop.conflicts(ORDER)).containsExactly(AMOUNT_DIFFERS);
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.NO);
+  }
+
+  @Test
+  void totals_haveEachLineOnce_andTheUncomparedAreCounted() {
+    Stream.of("paid", "blank", "returned").forEach(shop::attempt);
+    shop.attempt("pending", Reply.ACCEPT);
+    shop.attempt("declined", Reply.DECLINE);
+    shop.deploy(ProviderSafety.MANUAL_RESOLUTION);
+    shop.attempt("undeclared");
+    SettlementLine paid = applied("paid").amount(euros(-1000)).lineId("1");
+    SettlementLine fee = SettlementLine.applied("fee").amount(euros(-410));
+
+    SettlementResult result =
+        shop.reconcile(
+            false,
+            paid,
+            paid,
+            fee,
+            fee,
+            applied("blank"),
+            applied("returned").amount(euros(-1000)),
+            SettlementLine.reversed("AC04", reference("returned")).amount(euros(1000)),
+            SettlementLine.pending(reference("pending")).amount(euros(-1000)),
+            SettlementLine.rejected("no", reference("declined")).amount(euros(1)),
+            applied("undeclared").amount(Amount.ofMinorUnits(1500, "JPY")));
+
+    assertThat(result.totals())
+        .map(each -> List.of(each.applied(), each.pending(), each.reversed(), each.withoutJob()))
+        .map(Object::toString)
+        .containsExactly(
+            "[EUR -28.20, EUR -10.00, EUR 10.00, EUR -8.20]", "[JPY 1500, JPY 0, JPY 0, JPY 0]");
+    assertThat(result.compared()).isEqualTo(4);
+    assertThat(result.uncompared()).isEqualTo(2);
+    assertThat(operator.conflicts()).isEmpty();
+  }
+
+  @Test
+  void encryptedAmounts_needTheKeys() throws Exception {
+    shop.attempt(ORDER, Reply.PAY_THEN_TIME_OUT);
+    SettlementLine line = applied(ORDER).amount(euros(1));
+    Keys keys = new Keys();
+    shop.store.workStore().encrypt(keys.original(), AUDIT);
+
+    assertThatThrownBy(() -> operator.settlements().applyReport(PAST, Stream.of(line), AUDIT))
+        .hasMessageContaining("DUR435");
+    assertThat(shop.view(ORDER).effect()).isEqualTo(Effect.UNKNOWN);
+    assertThat(
+            operator
+                .encryption(keys.original())
+                .settlements()
+                .applyReport(PAST, Stream.of(line), AUDIT)
+                .amountDifferences())
+        .hasSize(1);
+  }
+
+  @Test
+  void firstSchemaVersion_findsNoKindThatItLacks() {
+    shop.attempt(ORDER);
+    shop.reconcile(false, applied(ORDER).amount(euros(1)), applied(ORDER));
+
+    assertThat(
+            shop.store.database.queryValue(
+                "SELECT string_agg(kind, ',') FROM durable.open_conflict WHERE work_id IS NOT NULL OR recorded_at IS NOT NULL"))
+        .isEqualTo("duplicate_effect");
+  }
+
+  @ParameterizedTest
+  @CsvSource({",, false", "1, 2, false", "1,, false", "1, 1, true"})
+  void twoAppliedLines_areTwoPayments_unlessTheirIdShowsACopy(
+      String firstId, String secondId, boolean isCopy) {
+    shop.attempt(ORDER);
+    SettlementLine[] report =
+        Stream.of(firstId, secondId)
+            .map(id -> id == null ? applied(ORDER) : applied(ORDER).lineId(id))
+            .toArray(SettlementLine[]::new);
+
+    assertThat(shop.reconcile(false, report).duplicates()).hasSize(isCopy ? 0 : 1);
+    assertThat(shop.reconcile(false, report).agrees()).isEqualTo(isCopy);
+
+    assertThat(shop.conflicts(ORDER)).isEqualTo(isCopy ? List.of() : List.of(DUPLICATE_EFFECT));
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
+  }
+
+  @Test
+  void idempotentEffect_mayBeListedTwice() {
+    shop.deploy(ProviderSafety.IDEMPOTENT);
+    shop.attempt(ORDER);
+
+    assertThat(shop.reconcile(false, applied(ORDER), applied(ORDER)).agrees()).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void keyThatIsFilledDown_isRefused_andLaterReportsAddNoMore(boolean hasJob) {
+    shop.attempt(ORDER, Reply.PAY_THEN_TIME_OUT);
+    UUID key = hasJob ? shop.work(ORDER).providerKey() : new UUID(1, 1);
+
+    assertThatThrownBy(() -> shop.reconcile(false, lines(key, 0, 101)))
+        .hasMessageContainingAll("DUR100", "at most 100 lines");
+    assertThat(storedLines()).isEqualTo("0");
+
+    shop.reconcile(false, lines(key, 0, 100));
+    assertThat(shop.reconcile(false, lines(key, 100, 200)).agrees()).isFalse();
+    assertThat(storedLines()).isEqualTo("100");
+  }
+
+  @Test
+  void progress_countsTheCheckedJobs() {
+    shop.attempt(ORDER);
+    List<Long> progress = new ArrayList<>();
+
+    operator
+        .onProgress(total -> progress.add(total.changed()))
+        .settlements()
+        .applyReport(PAST, Stream.of(applied(ORDER)), AUDIT);
+
+    assertThat(progress).containsExactly(1L);
+  }
+
+  private String storedLines() {
+    return shop.store.database.queryValue(
+        "SELECT (SELECT count(*) FROM durable.outcome) + (SELECT count(*) FROM durable.unmatched_outcome)");
+  }
+
+  private static SettlementLine[] lines(UUID key, int from, int to) {
+    return IntStream.range(from, to)
+        .mapToObj(n -> SettlementLine.applied("line_" + n).providerKey(key))
+        .toArray(SettlementLine[]::new);
+  }
+
+  private SettlementLine applied(String order) {
+    return SettlementLine.applied(reference(order)).providerKey(shop.work(order).providerKey());
+  }
+
+  private String reference(String order) {
+    return shop.bank.first(order).reference;
+  }
+
+  private static Amount euros(long cents) {
+    return Amount.ofMinorUnits(cents, "EUR");
+  }
+}

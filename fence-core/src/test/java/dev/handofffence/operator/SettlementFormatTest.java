@@ -1,0 +1,207 @@
+package dev.handofffence.operator;
+
+import static dev.handofffence.operator.SettlementFormat.Column.AMOUNT;
+import static dev.handofffence.operator.SettlementFormat.Column.CURRENCY;
+import static dev.handofffence.operator.SettlementFormat.Column.LINE_ID;
+import static dev.handofffence.operator.SettlementFormat.Column.PROVIDER_KEY;
+import static dev.handofffence.operator.SettlementFormat.Column.REFERENCE;
+import static dev.handofffence.operator.SettlementFormat.Column.STATUS;
+import static dev.handofffence.operator.SettlementLine.applied;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
+
+import dev.handofffence.Amount;
+import dev.handofffence.operator.SettlementFormat.Status;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.nio.charset.Charset;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests files as providers and spreadsheets write them: each is read, or told what to change. */
+class SettlementFormatTest {
+
+  private static final SettlementFormat CSV = SettlementFormat.csv();
+  private static final UUID KEY = UUID.fromString("7d0f5c1e-93b2-4a68-b1d4-52e8a06c3f97");
+  private static final Charset WINDOWS = Charset.forName("windows-1252");
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "reference,provider_key,status\nch_1,KEY,applied\nch_2,,pending",
+        "sep=;\r\nreference;provider_key;status\r\nch_1;KEY;applied\r\nch_2;;pending\r\n",
+        "\"Reference\"\t\"Provider Key\"\t\"STATUS\"\n\"ch_1\"\t\"KEY\"\tApplied\nch_2\t\t\"PENDING\"\n",
+        "reference|status|PROVIDER-KEY|\rch_1|applied|KEY|\rch_2|pending|NOTPROVIDED|\r",
+        "reference,provider_key,status\nch_1,KEY,applied,\nch_2,,pending,\n",
+        "\"Report\";\"May\"\nReference:,17\n\nfee,status,reference,provider_key\n1,applied,ch_1,KEY\n,,,\n2,pending,ch_2,",
+        "provider_key, status, reference\n\"KEY\", \"applied\", \"ch_1\"\n, pending, ch_2\u00A0\n",
+        "reference,provider_key,status\nch_1,'KEY,applied\nreference,provider_key,status\nch_2,,pending"
+      })
+  void layout_makesNoDifference(String text) throws IOException {
+    assertThat(read(CSV, text.replaceAll("(?<![-_])KEY", KEY.toString()), UTF_8))
+        .containsExactly(applied("ch_1").providerKey(KEY), SettlementLine.pending("ch_2"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE"})
+  void byteOrderMark_namesTheEncoding(Charset encoding) throws IOException {
+    assertThat(read(CSV, "\uFEFFTitle\nreference\ncafé;1\n1E15\n", encoding))
+        .containsExactly(applied("café;1"), applied("1E15"));
+  }
+
+  @Test
+  void export_isReadByItsMapping() throws IOException {
+    SettlementFormat format =
+        CSV.column(REFERENCE, "Vorgang")
+            .column(PROVIDER_KEY, "Ihre Nr.")
+            .column(STATUS, "Art")
+            .column(LINE_ID, "Posten")
+            .column(AMOUNT, "Soll")
+            .column(AMOUNT, "Haben")
+            .column(CURRENCY, "Währung")
+            .status("ausgeführt", Status.APPLIED)
+            .status("Retoure", Status.REVERSED)
+            .status("Gebühr", Status.IGNORE)
+            .status("", Status.IGNORE)
+            .decimalMark(',');
+    String text =
+        """
+        Kontoauszug für Mai
+        Posten;Vorgang;Ihre Nr.;Empfänger;Art;Soll;Haben;Währung
+        1;V1;%s;"Söhne; Töchter";Ausgeführt;-1.250,00;0,00;EUR
+        2;;;;Gebühr;-4,10;;EUR
+        3;V2;;;RETOURE;;1500;jpy
+        Saldo;12,00
+        """
+            .formatted(KEY.toString().replace("-", ""));
+
+    SettlementFile file =
+        format.encoding(WINDOWS).read(new ByteArrayInputStream(text.getBytes(WINDOWS)));
+
+    assertThat(file.lines().toList())
+        .containsExactly(
+            applied("V1").providerKey(KEY).lineId("1").amount(Amount.ofMinorUnits(-125_000, "EUR")),
+            SettlementLine.reversed("RETOURE", "V2")
+                .lineId("3")
+                .amount(Amount.ofMinorUnits(1500, "JPY")));
+    assertThat(file.ignored()).isEqualTo(2);
+    assertThatThrownBy(file::lines).isInstanceOf(IllegalStateException.class);
+    assertThatThrownBy(() -> read(format, text, WINDOWS))
+        .hasMessageContainingAll("\"Währung\"", "--encoding");
+  }
+
+  @Test
+  void unusedColumn_needsNoEncoding_butAStatusOrTheStatement() throws IOException {
+    String text = "reference,name,State\nch_1,Müller,failed\n";
+
+    assertThatThrownBy(() -> read(CSV, text, WINDOWS))
+        .hasMessageContainingAll("no status", "--all-applied");
+    assertThat(read(CSV.allApplied(), text, WINDOWS)).containsExactly(applied("ch_1"));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          . | 1,234,567.8  | 1234567.80
+          . | 12,34,567    | 1234567
+          . | 1'234.50-    | -1234.50
+          . | (€19.99)     | -19.99
+          . | eur .5       | 0.50
+          . | 1.250        | 1.25
+          , | 1.250        | 1250
+          , | +1 250,05 €  | 1250.05
+          , | −0,001       | -0.001
+          m | -1999        | -19.99
+          . | 19,99        |
+          , | 19.99        |
+          , | 0.250        |
+          . | $19.99       |
+          . | 19.99 USD    |
+          . | 1.9E+3       |
+          . | --5          |
+          . | -            |
+          m | 1.999        |
+          """)
+  void amount_hasTheDeclaredNotation(char mark, String cell, BigDecimal value) throws IOException {
+    SettlementFormat format =
+        (mark == 'm' ? CSV.minorUnits() : CSV.decimalMark(mark)).currency("EUR");
+    String text = "reference;amount\nch_1;" + cell + "\nch_2;\n";
+
+    if (value == null) {
+      assertThatThrownBy(() -> read(format, text, UTF_8))
+          .hasMessageContainingAll("Line 2", "amount must be");
+    } else {
+      assertThat(read(format, text, UTF_8))
+          .containsExactly(applied("ch_1").amount(Amount.of(value, "EUR")), applied("ch_2"));
+    }
+  }
+
+  static Stream<Arguments> refusedFiles() {
+    SettlementFormat amounts = CSV.decimalMark('.');
+    return Stream.of(
+        arguments(
+            "\"Fee\" (1 line), \"Paid\" (2 lines)", CSV, "reference,status\na,Paid\n,Fee\nb,Paid"),
+        arguments("\"ignore\" (1 line)", CSV, "reference,status\na,ignore"),
+        arguments("reference is empty", CSV, "reference,status\n,applied"),
+        arguments("no status", CSV, "reference,\nch_1,failed"),
+        arguments("no status column", CSV.status("x", Status.APPLIED), "reference\n"),
+        arguments("map its values", CSV.allApplied(), "reference,status\n"),
+        arguments("several columns", CSV, "reference,status,Status\n"),
+        arguments("Line 3", CSV, "reference,provider_key\nch_1,\nch,2,\n"),
+        arguments("--encoding", CSV, "reference\ncafé"),
+        arguments("workbook", CSV, "PK\3\4\24\0\6\0,\"a\"b"),
+        arguments("no header", CSV, ""),
+        arguments("rounded", CSV, "reference\n1.23457E+15"),
+        arguments("rounded", CSV, "reference\n\"1,23457E+15\""),
+        arguments("damaged", CSV, "reference\n'0017"),
+        arguments("damaged", CSV, "reference\n=\"0017\""),
+        arguments("damaged", CSV, "reference\n\"\"\"ch_1\"\"\""),
+        arguments("damaged", CSV, "reference\n#N/A"),
+        arguments("incomplete", CSV, "reference\n\"ch_1\"\n\"ch_"),
+        arguments("1000000", CSV, "reference\n" + "x".repeat(3_000_000)),
+        arguments("column of its own", CSV.column(LINE_ID, "reference"), "reference\n"),
+        arguments("--decimal-mark", CSV.column(AMOUNT, "sum"), "reference,sum\n"),
+        arguments("no amount column", amounts, "reference,status,sum\n"),
+        arguments("--currency", amounts, "reference,amount\n"),
+        arguments("not both", amounts.currency("EUR"), "reference,amount,currency\n"),
+        arguments("ISO 4217", amounts, "reference,amount,currency\na,1,Euro"),
+        arguments(
+            "only one of its amount columns",
+            amounts.currency("EUR").column(AMOUNT, "in").column(AMOUNT, "out"),
+            "reference,in,out\na,1,2"));
+  }
+
+  @ParameterizedTest(name = "{index}: {0}")
+  @MethodSource("refusedFiles")
+  void refusal_saysWhatToChange(String message, SettlementFormat format, String text) {
+    assertThatThrownBy(() -> read(format, text, WINDOWS))
+        .hasMessageContainingAll("DUR100", message);
+  }
+
+  @Test
+  void secondMeaning_isRefused() {
+    assertThatThrownBy(() -> CSV.status("Paid", Status.APPLIED).status("PAID", Status.IGNORE))
+        .hasMessageContaining("already means applied");
+    assertThatThrownBy(() -> CSV.column(REFERENCE, "a").column(REFERENCE, "b"))
+        .hasMessageContaining("already named a");
+    assertThatThrownBy(() -> CSV.minorUnits().decimalMark(',')).hasMessageContaining("only once");
+  }
+
+  private static List<SettlementLine> read(SettlementFormat format, String text, Charset encoding)
+      throws IOException {
+    return format.read(new ByteArrayInputStream(text.getBytes(encoding))).lines().toList();
+  }
+}

@@ -1,0 +1,111 @@
+package dev.handofffence.cli;
+
+import dev.handofffence.Amount;
+import dev.handofffence.operator.SettlementLine;
+import dev.handofffence.operator.SettlementResult;
+import dev.handofffence.operator.SettlementResult.AmountDifference;
+import dev.handofffence.operator.SettlementResult.Job;
+import dev.handofffence.operator.SettlementResult.Total;
+import java.io.PrintWriter;
+import java.util.List;
+import java.util.Locale;
+
+/**
+ * Prints the result of a settlement report.
+ *
+ * @param ignored the number of lines that the mapping has left out
+ */
+record SettlementOutput(SettlementResult result, long ignored, boolean isDryRun) {
+
+  /** Prints the counts and the totals. */
+  void printSummary(PrintWriter out) {
+    out.printf(
+        Locale.ROOT,
+        "Lines: %,d. %s: %,d. Duplicate: %,d. Without a job: %,d. Missing: %,d. Contradicted: %,d. Ignored: %,d.%n"
+            + "Amounts compared: %,d. Different: %,d. Not compared: %,d.%n",
+        result.lines(),
+        isDryRun ? "Would resolve" : "Resolved",
+        result.resolved(),
+        result.duplicates().size(),
+        result.withoutJob().size(),
+        result.missing().size(),
+        result.contradicted().size(),
+        ignored,
+        result.compared(),
+        result.amountDifferences().size(),
+        result.uncompared());
+    totals().print(out, false);
+  }
+
+  void print(PrintWriter out) {
+    printSummary(out);
+    discrepancies().print(out, false);
+  }
+
+  Rows json() {
+    return Rows.one()
+        .with("lines", result.lines())
+        .with("ignored", ignored)
+        .with("resolved", result.resolved())
+        .with("compared", result.compared())
+        .with("uncompared", result.uncompared())
+        .with("dryRun", isDryRun)
+        .with("totals", totals())
+        .with("discrepancies", discrepancies());
+  }
+
+  private Rows totals() {
+    Rows totals = new Rows();
+    for (Total total : result.totals()) {
+      totals
+          .row()
+          .with("currency", total.applied().currency())
+          .with("applied", number(total.applied()))
+          .with("pending", number(total.pending()))
+          .with("reversed", number(total.reversed()))
+          .with("unmatched", number(total.withoutJob()));
+    }
+    return totals;
+  }
+
+  /** A string, because many readers of JSON would round a number. */
+  private static String number(Amount amount) {
+    return amount.value().toPlainString();
+  }
+
+  private Rows discrepancies() {
+    Rows rows = new Rows();
+    add(rows, "DUPLICATE", result.duplicates());
+    for (SettlementLine line : result.withoutJob()) {
+      rows.row().with("discrepancy", "WITHOUT_JOB").with("references", line.reference());
+      line.amount().ifPresent(amount -> rows.with("reported", amount));
+    }
+    add(rows, "MISSING", result.missing());
+    add(rows, "CONTRADICTED", result.contradicted());
+    for (AmountDifference each : result.amountDifferences()) {
+      rows.row()
+          .with("discrepancy", "AMOUNT_DIFFERS")
+          .with("references", each.reference())
+          .with("reported", each.reported())
+          .with("expected", each.expected());
+      name(rows, each.job());
+    }
+    return rows;
+  }
+
+  private static void add(Rows rows, String discrepancy, List<Job> jobs) {
+    for (Job job : jobs) {
+      rows.row()
+          .with("discrepancy", discrepancy)
+          .with("references", String.join(" ", job.references()));
+      name(rows, job);
+    }
+  }
+
+  private static void name(Rows rows, Job job) {
+    rows.with("key", job.key())
+        .with("scope", job.scope())
+        .with("contract", job.contract())
+        .with("id", job.workId());
+  }
+}
