@@ -20,7 +20,10 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests that the jobs outside a period add little to the cost of a list or an export. */
+/**
+ * Tests that the jobs outside a period, or without a code, add little to the cost of a list or an
+ * export.
+ */
 @Tag("slow")
 class PeriodCostTest {
 
@@ -34,7 +37,7 @@ class PeriodCostTest {
   private final WorkContract<String, String> charge = Store.testContract(ProviderSafety.IDEMPOTENT);
 
   @Test
-  void shortPeriod_doesNotLookUpTheOtherJobs() throws SQLException {
+  void shortPeriodOrCode_doesNotLookUpTheOtherJobs() throws SQLException {
     WorkRows.of(store.database, charge).in("default").writeSucceeded(OLD_JOBS);
     // The fixture's IDs are random within a millisecond, whereas real jobs are stored in ID order.
     store.database.execute("CLUSTER durable.work USING work_pk");
@@ -60,6 +63,10 @@ class PeriodCostTest {
       assertThat(operator.list(filter, 50)).extracting(WorkView::key).containsExactly("new");
       assertThat(buffers(session) - before).isBetween(1L, (long) MAX_BUFFERS);
     }
+
+    long beforeCode = buffers(session);
+    assertThat(operator.list(WorkFilter.all().code("declined"), 50)).isEmpty();
+    assertThat(buffers(session) - beforeCode).isBetween(1L, (long) MAX_BUFFERS);
 
     long before = buffers(session);
     List<AuditEntry> entries = new ArrayList<>();

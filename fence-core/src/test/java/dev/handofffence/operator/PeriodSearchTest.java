@@ -61,6 +61,23 @@ class PeriodSearchTest {
         .doesNotHaveDuplicates();
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {1, 120})
+  void everyKindOfCode_isFound(int scopes) {
+    changeJobs(scopes);
+
+    for (WorkFilter all :
+        List.of(
+            WorkFilter.all(),
+            WorkFilter.all().contract(payout.name()),
+            WorkFilter.all().changedSince(Instant.EPOCH))) {
+      assertThat(keys(all.code("cancel"))).containsExactly("canceled");
+      assertThat(keys(all.code("http_503"))).containsExactly("retrying");
+      assertThat(keys(all.code("manual_resolution"))).containsExactly("lost");
+      assertThat(keys(all.code("timeout"))).containsExactly("lost");
+    }
+  }
+
   @Test
   void everyEvent_isExportedInExactlyItsPeriod() {
     for (WorkView job : changeJobs(1)) {

@@ -11,18 +11,21 @@ import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.lateral;
-import static org.jooq.impl.DSL.noCondition;
+import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.rowNumber;
 import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.generated.enums.DispatchState;
 import dev.handofffence.internal.operations.query.SearchSql.Location;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Binds;
+import dev.handofffence.internal.sql.Conditions;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.operator.WorkFilter;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -32,18 +35,19 @@ import java.util.UUID;
 import java.util.function.BinaryOperator;
 import org.jooq.Condition;
 import org.jooq.Field;
-import org.jooq.Record3;
+import org.jooq.Param;
+import org.jooq.Record4;
 import org.jooq.Select;
 import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
 /**
- * Rules out the candidates of a search that cannot have changed in its period. No index orders jobs
- * by that time, because it would slow down every job. But {@link WorkViewSql#CHANGED_AT} is one of
- * a few stored timestamps, and one scan of their tables over a page's range of IDs costs a small
- * part of building each job's view.
+ * Rules out the candidates of a search that cannot have its code, or have changed in its period. No
+ * index has those values, because it would slow down every job. But a job's code and its {@link
+ * WorkViewSql#CHANGED_AT} are each one of a few stored values, and one scan of their tables over a
+ * page's range of IDs costs a small part of building each job's view.
  */
-final class ChangedJobsSql {
+final class PrefilterSql {
 
   /**
    * Limits a scan to this many rows for each candidate. The candidates may be a few among many
@@ -80,68 +84,94 @@ final class ChangedJobsSql {
   private static final Field<UUID> ID = named("work_id", SQLDataType.UUID);
   private static final Field<Boolean> IS_IN_PERIOD = named("is_in_period", SQLDataType.BOOLEAN);
 
+  private static final Field<Boolean> HAS_CODE = named("has_code", SQLDataType.BOOLEAN);
+  private static final Param<Boolean> HAS_PERIOD = param("has_period", SQLDataType.BOOLEAN);
+
   /** Whether a scan has reached its limit at this row. */
   private static final Field<Boolean> IS_LAST = named("is_last", SQLDataType.BOOLEAN);
 
   private static final Statement SCAN = scan();
 
-  private ChangedJobsSql() {}
+  private PrefilterSql() {}
+
+  static boolean appliesTo(WorkFilter filter) {
+    return hasPeriod(filter) || filter.code().isPresent();
+  }
+
+  private static boolean hasPeriod(WorkFilter filter) {
+    return filter.changedSince().isPresent() || filter.changedBefore().isPresent();
+  }
 
   /**
-   * Returns the candidates that may have changed in the filter's period.
+   * Returns the candidates that may match the filter's period and code.
    *
    * @param batch one of the {@link Location#batches}, in which each scope's newest job is first
    */
   static List<Location> retain(OperatorContext context, WorkFilter filter, List<Location> batch) {
     List<Range> ranges = Location.byScope(batch).stream().map(Range::new).toList();
-    Binds binds = RANGES.bind(SearchSql.bindPeriod(new Binds(), filter), ranges);
-    Set<UUID> changed = new HashSet<>();
-    Map<Long, UUID> newestUnscanned = new HashMap<>();
+    Binds binds =
+        RANGES
+            .bind(SearchSql.bindPeriodAndCode(new Binds(), filter), ranges)
+            .set(HAS_PERIOD, hasPeriod(filter));
+    Set<UUID> inPeriod = new HashSet<>();
+    Set<UUID> withCode = new HashSet<>();
+    Map<Long, UUID> endOfScan = new HashMap<>();
     for (Row row : context.queryScopes(Location.scopes(batch), SCAN, binds)) {
-      changed.add(row.get(ID));
+      if (row.get(IS_IN_PERIOD)) {
+        inPeriod.add(row.get(ID));
+      }
+      if (row.get(HAS_CODE)) {
+        withCode.add(row.get(ID));
+      }
       if (row.get(IS_LAST)) {
-        newestUnscanned.merge(
+        endOfScan.merge(
             row.get(SCOPE.field()), row.get(ID), BinaryOperator.maxBy(Listing.ID_ORDER));
       }
     }
     return batch.stream()
         .filter(
             job -> {
-              UUID limit = newestUnscanned.get(job.scopeKey());
-              return changed.contains(job.workId())
-                  || (limit != null && Listing.ID_ORDER.compare(job.workId(), limit) < 0);
+              UUID end = endOfScan.get(job.scopeKey());
+              // The scan may have ended among the rows of the last job.
+              boolean isUnscanned = end != null && Listing.ID_ORDER.compare(job.workId(), end) <= 0;
+              return isUnscanned
+                  || ((!hasPeriod(filter) || inPeriod.contains(job.workId()))
+                      && (filter.code().isEmpty() || withCode.contains(job.workId())));
             })
         .toList();
   }
 
   private static Statement scan() {
-    Condition permitChanged =
-        SearchSql.isInPeriod(coalesce(PERMIT.RESOLVED_AT, PERMIT.ENDED_AT, PERMIT.GRANTED_AT));
-    Condition workChanged = SearchSql.isInPeriod(coalesce(WORK.FINISHED_AT, WORK.ENQUEUED_AT));
-    Condition isSuspended = DISPATCH.STATE.eq(inline(DispatchState.suspended));
+    Field<Instant> ofWork = coalesce(WORK.FINISHED_AT, WORK.ENQUEUED_AT);
+    Field<Instant> ofPermit = coalesce(PERMIT.RESOLVED_AT, PERMIT.ENDED_AT, PERMIT.GRANTED_AT);
+    Field<Instant> ofSuspension =
+        when(DISPATCH.STATE.eq(inline(DispatchState.suspended)), DISPATCH.DUE_AT);
     Table<?> rows =
-        newestRows(WORK, noCondition(), workChanged)
-            .unionAll(newestRows(PERMIT, noCondition(), permitChanged))
-            .unionAll(newestRows(DISPATCH, isSuspended, SearchSql.isInPeriod(DISPATCH.DUE_AT)))
+        newestRows(WORK, ofWork, WORK.CODE)
+            .unionAll(newestRows(PERMIT, ofPermit, PERMIT.CODE))
+            .unionAll(newestRows(DISPATCH, ofSuspension, DISPATCH.REASON.cast(SQLDataType.CLOB)))
             .asTable("scanned");
     return Statement.ofRows(
-        select(SCOPE.field(), column(rows, ID), column(rows, IS_LAST))
+        select(SCOPE.field())
+            .select(rows.fields())
             .from(RANGES.table(), lateral(rows))
-            .where(condition(column(rows, IS_IN_PERIOD)).or(column(rows, IS_LAST))));
+            .where(column(rows, IS_IN_PERIOD))
+            .or(column(rows, HAS_CODE))
+            .or(column(rows, IS_LAST)));
   }
 
-  private static Select<Record3<UUID, Boolean, Boolean>> newestRows(
-      Table<?> table, Condition condition, Condition isInPeriod) {
+  private static Select<Record4<UUID, Boolean, Boolean, Boolean>> newestRows(
+      Table<?> table, Field<Instant> time, Field<String> code) {
     Field<UUID> id = sameColumn(table, WORK.WORK_ID);
-    Field<Integer> number = rowNumber().over().orderBy(id.desc());
+    Condition isInPeriod = condition(HAS_PERIOD).and(SearchSql.isInPeriod(time));
     return select(
             id.as(ID),
-            field(isInPeriod).as(IS_IN_PERIOD),
-            field(number.eq(MAX_ROWS.field())).as(IS_LAST))
+            field(Conditions.isTrue(isInPeriod)).as(IS_IN_PERIOD),
+            field(Conditions.isTrue(code.eq(SearchSql.CODE))).as(HAS_CODE),
+            field(rowNumber().over().orderBy(id.desc()).eq(MAX_ROWS.field())).as(IS_LAST))
         .from(table)
         .where(sameColumn(table, WORK.SCOPE_KEY).eq(SCOPE.field()))
         .and(id.between(OLDEST.field(), NEWEST.field()))
-        .and(condition)
         .orderBy(id.desc())
         .limit(MAX_ROWS.field());
   }
