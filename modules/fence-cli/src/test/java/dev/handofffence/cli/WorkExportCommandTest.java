@@ -1,11 +1,16 @@
 package dev.handofffence.cli;
 
+import static dev.handofffence.cli.EncryptCommandTest.keyset;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.google.crypto.tink.aead.AeadConfig;
+import com.google.crypto.tink.aead.PredefinedAeadParameters;
+import com.google.crypto.tink.prf.PredefinedPrfParameters;
+import com.google.crypto.tink.prf.PrfConfig;
 import de.siegmar.fastcsv.reader.CsvReader;
 import de.siegmar.fastcsv.reader.NamedCsvRecord;
 import dev.handofffence.Amount;
@@ -23,6 +28,7 @@ import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.math.BigDecimal;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +39,7 @@ import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code fence work export}. */
 class WorkExportCommandTest {
@@ -109,6 +116,25 @@ class WorkExportCommandTest {
     assertThat(column(export(), "key")).containsExactlyInAnyOrderElementsOf(cells.values());
     assertThat(new ObjectMapper().readTree(export("=1+1", "--json").out()).get("key").textValue())
         .isEqualTo("=1+1");
+  }
+
+  @Tag("slow")
+  @Test
+  void encryptedAmounts_needTheKeys(@TempDir Path folder) throws Exception {
+    AeadConfig.register();
+    PrfConfig.register();
+    Path data = keyset(folder.resolve("data.json"), PredefinedAeadParameters.AES256_GCM);
+    Path digest = keyset(folder.resolve("digest.json"), PredefinedPrfParameters.HMAC_SHA256_PRF);
+    Map<String, String> withKeys = shell.environment();
+    withKeys.putAll(
+        Map.of("FENCE_DATA_KEYS", data.toString(), "FENCE_DIGEST_KEY", digest.toString()));
+    send("paid", "7.5", Outcome.applied("ok", "po_1"));
+    assertThat(Shell.run(withKeys, "encrypt", "--yes", "--reason", "test").exit()).isZero();
+
+    assertThat(column(Shell.run(withKeys, "work", "export"), "amount")).containsExactly("7.50");
+    assertThat(export().err()).contains("DUR435");
+    assertThat(export("--columns", "key,reference").out()).contains("paid,po_1");
+    assertThat(shell.fence("work", "list", "--json").out()).contains("po_1");
   }
 
   @Test
