@@ -112,18 +112,17 @@ final class OverviewAlerts {
           context.link("/store", "Show the store"));
     }
     List<FailoverView> open =
-        context.operator().failovers().list().stream()
-            .filter(each -> !each.isLossless() && each.acknowledgedAt().isEmpty())
-            .toList();
-    String title = "A database failover or restore may have lost data";
+        context.operator().failovers().list().stream().filter(Urgency::isUrgent).toList();
+
     Html link = context.link("/attention", "Review the failover");
     if (open.stream().anyMatch(FailoverView::isCopy)) {
       addUrgent(
           Problem.COPY_DETECTED.message(), Problem.COPY_DETECTED.fix().replace("`", ""), link);
-    } else if (open.stream().anyMatch(Urgency::isUrgent)) {
-      addUrgent(title, "Follow the recovery guide before you retry or resolve any job.", link);
     } else if (!open.isEmpty()) {
-      addNote(title, link);
+      addUrgent(
+          "A database failover or restore may have lost data",
+          "Follow the recovery guide before you retry or resolve any job.",
+          link);
     }
   }
 
