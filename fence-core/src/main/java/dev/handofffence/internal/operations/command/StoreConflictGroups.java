@@ -64,7 +64,7 @@ public record StoreConflictGroups(
 
   private static Binds page(String group, Instant until, int offset, int limit) {
     return allScopes()
-        .set(ConflictGroupSql.GROUP, group)
+        .set(ConflictGroupSql.GROUP, Arguments.length("group", group, 1, Integer.MAX_VALUE))
         .set(ConflictGroupSql.UNTIL, Arguments.startTime("until", until))
         .set(ConflictGroupSql.OFFSET, Arguments.between("offset", offset, 0, Integer.MAX_VALUE))
         .set(ScopedSql.ROW_LIMIT, Arguments.between("limit", limit, 1, OperatorContext.MAX_ROWS));
