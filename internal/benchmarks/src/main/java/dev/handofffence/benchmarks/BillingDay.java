@@ -140,7 +140,7 @@ final class BillingDay {
             time.getDayOfMonth(),
             time.toLocalTime(),
             "UTC",
-            RENEW.request("subscription-1", new Renewal("pm_card_visa", 1_999))));
+            RENEW.request("subscription", new Renewal("pm_card_visa", 1_999))));
     db.execute(
         """
         INSERT INTO durable.schedule

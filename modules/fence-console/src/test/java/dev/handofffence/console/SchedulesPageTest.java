@@ -73,6 +73,23 @@ class SchedulesPageTest {
   }
 
   @Test
+  void runNow_isRefusedBeforeTheFirstPeriod() {
+    console
+        .queue()
+        .schedule(
+            Schedule.monthly(1, LocalTime.NOON, "UTC", ConsoleFixture.CHARGE.request("alice", ""))
+                .startingAt(Instant.now().plus(Duration.ofDays(40))));
+    Map<String, String> form =
+        ConsoleFixture.form(console.get("anna", "/schedules"), "/schedules\"><input");
+    form.put("action", "run");
+
+    var preview = console.post("anna", "/schedules", form);
+
+    assertThat(preview.body()).contains("may be a trial or already paid");
+    assertThat(console.query("SELECT run_requested_at FROM durable.schedule")).isNull();
+  }
+
+  @Test
   @Tag("slow")
   void page_isAccessible() {
     console
