@@ -1,5 +1,6 @@
 package dev.handofffence.console;
 
+import java.time.LocalTime;
 import static dev.handofffence.console.ConsoleFixture.CHARGE;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -166,6 +167,17 @@ class TruthfulPagesTest {
     Screen paused = console.open("/schedules");
     assertThat(paused.text()).contains("None while paused");
     assertThat(paused.press("Run now").notice()).contains("The schedule is paused");
+  }
+
+  @Test
+  void runNow_isRefusedBeforeTheScheduleStarts() {
+    var monthly = Schedule.monthly(1, LocalTime.NOON, "UTC", CHARGE.request("trial", ""));
+    console.queue().schedule(monthly.startingAt(Instant.now().plus(Duration.ofDays(70))));
+
+    Screen refused = console.open("/schedules").press("Run now");
+
+    assertThat(refused.html()).doesNotContain("id=\"confirmation\"");
+    assertThat(refused.notice()).contains("start").doesNotContain("already run");
   }
 
   @Test
