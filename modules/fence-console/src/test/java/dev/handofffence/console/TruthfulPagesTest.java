@@ -1,6 +1,5 @@
 package dev.handofffence.console;
 
-import java.time.LocalTime;
 import static dev.handofffence.console.ConsoleFixture.CHARGE;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -17,6 +16,7 @@ import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalTime;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
