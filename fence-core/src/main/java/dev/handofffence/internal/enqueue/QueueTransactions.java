@@ -33,7 +33,7 @@ public record QueueTransactions(
    * outer context has the same type as a callback's, and is easy to pass by mistake.
    */
   public QueueTransactions in(DSLContext transaction) {
-    QueueTransactions view = in(Objects.requireNonNull(transaction, "transaction").configuration());
+    QueueTransactions view = in(CallersTransaction.of(transaction));
     return view.join("Joining a transaction", connection -> view);
   }
 

@@ -5,13 +5,19 @@ import dev.handofffence.Problem;
 import dev.handofffence.internal.sql.SqlFailure;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Objects;
 import org.jooq.Configuration;
+import org.jooq.DSLContext;
 import org.postgresql.PGConnection;
 
 /** Obtains and validates the connection of a transaction that the application manages. */
 public final class CallersTransaction {
 
   private CallersTransaction() {}
+
+  public static Configuration of(DSLContext transaction) {
+    return Objects.requireNonNull(transaction, "transaction").configuration();
+  }
 
   /** Runs a function with the connection of a jOOQ transaction. */
   public static <T> T use(Configuration transaction, SqlFunction<T> action) throws SQLException {
