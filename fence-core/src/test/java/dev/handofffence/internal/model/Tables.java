@@ -358,8 +358,11 @@ final class Tables {
 
   /** Whether an operation that no attempt has named was declined or taken back. */
   boolean hasDeclineWithoutAttempt() {
-    return found == Found.FINISHED
-        || (reversedGeneration > 0 && permits[reversedGeneration].isUnanswered());
+    return found == Found.FINISHED || hasReversalWithoutAttempt();
+  }
+
+  boolean hasReversalWithoutAttempt() {
+    return reversedGeneration > 0 && permits[reversedGeneration].isUnanswered();
   }
 
   boolean hasOpenLoss() {
