@@ -4,6 +4,7 @@ import dev.handofffence.Amount;
 import java.math.BigDecimal;
 import java.util.Currency;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -30,7 +31,7 @@ enum AmountNotation {
    */
   private static String decimal(char mark, char thousands) {
     String group = "[" + thousands + "'\u2019\\h]";
-    return "(?<whole>\\d+|[1-9]\\d{0,2}(?:%1$s\\d{2,3})*%1$s\\d{3}|(?=[%2$s]\\d))(?:[%2$s](?<fraction>\\d+))?"
+    return "(?<whole>\\d+|[1-9]\\d{0,2}(?:%1$s\\d{2,3})*%1$s\\d{3}|(?=[%2$s]\\d))(?:[%2$s](?<fraction>\\d+))?(?<exponent>[Ee][+-]?\\d{1,2})?"
         .formatted(group, mark);
   }
 
@@ -53,6 +54,7 @@ enum AmountNotation {
     } else if (parts.group("fraction") != null) {
       digits.append('.').append(parts.group("fraction"));
     }
+    digits.append(Objects.requireNonNullElse(parts.group("exponent"), ""));
     return Optional.of(Amount.of(new BigDecimal(digits.toString()), code));
   }
 

@@ -29,8 +29,9 @@ final class ReportLines implements SettlementFile {
   /** A file with more unmapped statuses has probably been given the wrong column. */
   private static final int MAX_UNMAPPED = 20;
 
-  /** A spreadsheet saves 1234567890123456 as 1.23457E+15. */
-  private static final Pattern ROUNDED_NUMBER = Pattern.compile("\\d([.,]\\d+)?[Ee]\\+\\d+");
+  /** A spreadsheet saves 1234567890123456 as 1.23457E+15, and can save 1234 as 1,234 or 1234.0. */
+  private static final Pattern ROUNDED_NUMBER =
+      Pattern.compile("\\d([.,]\\d+)?[Ee]\\+\\d+|\\d+[.,]00?|\\d{1,3}(,\\d{3})+([.]00?)?");
 
   /** What remains of quoting, of a formula such as ="17", or of a spreadsheet's error. */
   private static final Pattern DAMAGED =
@@ -164,7 +165,7 @@ final class ReportLines implements SettlementFile {
     if (ROUNDED_NUMBER.matcher(id).matches()) {
       throw malformed(
           row,
-          "a spreadsheet has rounded the %s as a number. Use the provider's file as it was downloaded"
+          "a spreadsheet has rounded or formatted the %s as a number. Use the provider's file as it was downloaded"
               .formatted(name));
     } else if (DAMAGED.matcher(id).matches()) {
       throw malformed(

@@ -130,7 +130,8 @@ class SettlementFormatTest {
           , | 0.250        |
           . | $19.99       |
           . | 19.99 USD    |
-          . | 1.9E+3       |
+          . | 1.9E+3       | 1900
+          . | 1E+99        |
           . | --5          |
           . | -            |
           m | 1.999        |
@@ -166,6 +167,8 @@ class SettlementFormatTest {
         arguments("no header", CSV, ""),
         arguments("rounded", CSV, "reference\n1.23457E+15"),
         arguments("rounded", CSV, "reference\n\"1,23457E+15\""),
+        arguments("formatted", CSV, "reference\n8800123.0"),
+        arguments("formatted", CSV, "reference\n\"8,800,123\""),
         arguments("damaged", CSV, "reference\n'0017"),
         arguments("damaged", CSV, "reference\n=\"0017\""),
         arguments("damaged", CSV, "reference\n\"\"\"ch_1\"\"\""),
