@@ -125,7 +125,7 @@ final class SettlementCost {
   private static Result measure(Database database, int lines) throws Exception {
     try (var pool = Database.pool(database.url(), 4)) {
       WorkQueue queue = WorkQueue.of(DSL.using(pool, SQLDialect.POSTGRES));
-      queue.enqueueAndCommit(PAYOUT.request("p1", "1999"));
+      queue.enqueueAndCommit(PAYOUT.request("original", "1999"));
       Worker.builder(queue)
           .register(
               WorkDefinition.of(PAYOUT)
