@@ -34,8 +34,7 @@ select
   found.enqueue_failover_no,
   found.blocked,
   found.ordering_position,
-  found.ordering_key,
-  found.has_reconciler
+  found.ordering_key
 from
   unnest(cast(
     :job_scope_key
@@ -80,28 +79,7 @@ from
       durable.dispatch.enqueue_failover_no,
       durable.dispatch.blocked,
       durable.dispatch.ordering_position,
-      durable.dispatch.ordering_key,
-      case
-        when durable.dispatch.enqueue_failover_no is not null then (
-          select ((
-            select durable.contract.name
-            from durable.contract
-            where durable.contract.contract_key = durable.dispatch.contract_key
-          ) = any (
-            durable.worker.reconcilers
-          ))
-          from durable.worker
-          where (
-            select durable.contract.name
-            from durable.contract
-            where durable.contract.contract_key = durable.dispatch.contract_key
-          ) = any (
-            durable.worker.contracts
-          )
-          order by durable.worker.heartbeat_at desc
-          fetch next 1 rows only
-        )
-      end as has_reconciler
+      durable.dispatch.ordering_key
     from durable.dispatch
     where (
       durable.dispatch.scope_key = job.scope_key
@@ -124,7 +102,8 @@ select
   durable.failover.confirmed_at,
   durable.failover.acknowledged_at,
   durable.failover.actor,
-  durable.failover.reason
+  durable.failover.reason,
+  durable.failover.is_copy
 from durable.latest_failover
   left outer join durable.failover
     on durable.failover.failover_id > 0
@@ -317,7 +296,17 @@ from
     as text[]
   )) with ordinality as job (scope_key, work_id, operations, ordinality),
   lateral (
-    select count(*) as permit_count
+    select cast(
+      ((count(*) + coalesce(pg_catalog.sum(pg_catalog.octet_length(durable.permit.result)), 0) / 1024) + (
+        select coalesce(pg_catalog.sum(pg_catalog.octet_length(durable.outcome.result)), 0) / 1024
+        from durable.outcome
+        where (
+          durable.outcome.scope_key = job.scope_key
+          and durable.outcome.work_id = job.work_id
+        )
+      ))
+      as int
+    ) as permit_count
     from durable.permit
     where (
       durable.permit.scope_key = job.scope_key

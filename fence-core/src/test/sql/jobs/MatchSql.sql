@@ -1,3 +1,96 @@
+-- MatchSql.BEYOND_LIMIT
+select
+  bound.provider_key as provider_key,
+  bound.reference as reference,
+  cast(bound.kind as durable.fact_kind) as kind
+from unnest(
+  cast(
+    :bound_scope_key
+    as bigint[]
+  ),
+  cast(
+    :bound_contracts
+    as text[]
+  ),
+  cast(
+    :bound_provider_key
+    as uuid[]
+  ),
+  cast(
+    :bound_result_format
+    as text[]
+  ),
+  cast(
+    :bound_kind
+    as text[]
+  ),
+  cast(
+    :bound_source
+    as text[]
+  ),
+  cast(
+    :bound_lease_generation
+    as int[]
+  ),
+  cast(
+    :bound_reference
+    as text[]
+  ),
+  cast(
+    :bound_code
+    as text[]
+  ),
+  cast(
+    :bound_result
+    as bytea[]
+  ),
+  cast(
+    :bound_provider_safety
+    as text[]
+  ),
+  cast(
+    :bound_destination
+    as text[]
+  ),
+  cast(
+    :bound_window_start
+    as timestamp with time zone[]
+  ),
+  cast(
+    :bound_window_end
+    as timestamp with time zone[]
+  )
+) with ordinality as bound (
+  scope_key,
+  contracts,
+  provider_key,
+  result_format,
+  kind,
+  source,
+  lease_generation,
+  reference,
+  code,
+  result,
+  provider_safety,
+  destination,
+  window_start,
+  window_end,
+  ordinality
+)
+where (
+  select 1 as one
+  from durable.unmatched_outcome
+  where (
+    durable.unmatched_outcome.provider_key = bound.provider_key
+    and (((
+      durable.unmatched_outcome.kind = cast(bound.kind as durable.fact_kind)
+      and durable.unmatched_outcome.reference <> bound.reference
+    )) is true)
+  )
+  offset 99 rows
+  fetch next 1 rows only
+) is not null;
+
 -- MatchSql.FIND
 select durable.work.work_id
 from durable.work
@@ -224,8 +317,8 @@ with
         durable.store.singleton
         and durable.store.store_id = cast(:store_id as uuid)
         and durable.store.active_epoch = cast(:epoch as uuid)
-        and durable.store.schema_version >= 1
-        and durable.store.min_writer_version <= 1
+        and durable.store.schema_version >= 2
+        and durable.store.min_writer_version <= 2
       )))
     )
     returning durable.unmatched_outcome.scope_key, durable.unmatched_outcome.id, durable.unmatched_outcome.reference

@@ -8,6 +8,14 @@ select
     from durable.failover
     where durable.failover.acknowledged_at is null
   ) as unacknowledged,
+  (
+    select max(durable.failover.failover_id)
+    from durable.failover
+    where (
+      durable.failover.acknowledged_at is null
+      and durable.failover.is_copy
+    )
+  ) as unacknowledged_copy,
   (exists (select 1 as one
   from durable.failover
   where (

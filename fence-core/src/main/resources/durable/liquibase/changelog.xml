@@ -55,13 +55,13 @@
   <changeSet id="V17" author="handoff-fence" dbms="postgresql">
     <sqlFile path="durable/migration/V17__amount_conflicts.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
   </changeSet>
+  <changeSet id="V18" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V18__urgent_schedules.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  </changeSet>
   <changeSet id="V19" author="handoff-fence" dbms="postgresql">
-    <sqlFile path="durable/migration/V19__urgent_schedules.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+    <sqlFile path="durable/migration/V19__requested_runs.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
   </changeSet>
-  <changeSet id="V23" author="handoff-fence" dbms="postgresql">
-    <sqlFile path="durable/migration/V23__requested_runs.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
-  </changeSet>
-  <changeSet id="V29" author="handoff-fence" dbms="postgresql">
-    <sqlFile path="durable/migration/V29__schema_version_2.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  <changeSet id="V20" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V20__schema_version_2.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
   </changeSet>
 </databaseChangeLog>

@@ -37,7 +37,7 @@ set
   synchronous = :enabled;
 
 -- ReplicationSql.UNACKNOWLEDGED
-select durable.failover.failover_id, durable.failover.kind, durable.failover.detected_at
+select durable.failover.failover_id, durable.failover.kind, durable.failover.detected_at, durable.failover.is_copy
 from durable.failover
 where durable.failover.acknowledged_at is null
 order by durable.failover.failover_id;

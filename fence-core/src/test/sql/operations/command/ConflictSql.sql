@@ -43,7 +43,7 @@ from deleted;
 select
   newest.entry,
   newest.kind,
-  newest.recorded_at,
+  newest.opened_at,
   reported.source,
   reported.reference,
   reported.result,
@@ -96,10 +96,12 @@ from
       durable.open_conflict.work_id,
       durable.open_conflict.entry,
       durable.open_conflict.kind,
-      durable.open_conflict.recorded_at
+      durable.open_conflict.recorded_at,
+      durable.open_conflict.job_id,
+      durable.open_conflict.opened_at
     from durable.open_conflict
-    where (durable.open_conflict.recorded_at, durable.open_conflict.work_id, durable.open_conflict.entry, durable.open_conflict.kind) < (cast(:before as timestamp with time zone), cast(:work_id as uuid), :entry, :conflict_kind)
-    order by durable.open_conflict.recorded_at desc, durable.open_conflict.work_id desc, durable.open_conflict.entry desc, durable.open_conflict.kind desc
+    where (durable.open_conflict.opened_at, durable.open_conflict.job_id, durable.open_conflict.entry, durable.open_conflict.kind) < (cast(:before as timestamp with time zone), cast(:work_id as uuid), :entry, :conflict_kind)
+    order by durable.open_conflict.opened_at desc, durable.open_conflict.job_id desc, durable.open_conflict.entry desc, durable.open_conflict.kind desc
     fetch next 1000 rows only
   ) as newest,
   lateral (
@@ -253,7 +255,7 @@ from
         on durable.scope.scope_key = durable.work_state.scope_key
     where (
       durable.work_state.scope_key = newest.scope_key
-      and durable.work_state.work_id = newest.work_id
+      and durable.work_state.work_id = newest.job_id
     )
     offset 0 rows
   ) as job,
@@ -262,18 +264,18 @@ from
     from durable.outcome
     where (
       durable.outcome.scope_key = newest.scope_key
-      and durable.outcome.work_id = newest.work_id
+      and durable.outcome.work_id = newest.job_id
       and durable.outcome.entry = newest.entry
     )
     offset 0 rows
   ) as reported
-order by newest.recorded_at desc, newest.work_id desc, newest.entry desc, newest.kind desc;
+order by newest.opened_at desc, newest.job_id desc, newest.entry desc, newest.kind desc;
 
 -- ConflictSql.OF_JOB
 select
   newest.entry,
   newest.kind,
-  newest.recorded_at,
+  newest.opened_at,
   reported.source,
   reported.reference,
   reported.result,
@@ -326,13 +328,15 @@ from
       durable.open_conflict.work_id,
       durable.open_conflict.entry,
       durable.open_conflict.kind,
-      durable.open_conflict.recorded_at
+      durable.open_conflict.recorded_at,
+      durable.open_conflict.job_id,
+      durable.open_conflict.opened_at
     from durable.open_conflict
     where (
       durable.open_conflict.scope_key = :scope_key
-      and durable.open_conflict.work_id = cast(:work_id as uuid)
+      and durable.open_conflict.job_id = cast(:work_id as uuid)
     )
-    order by durable.open_conflict.recorded_at desc, durable.open_conflict.work_id desc, durable.open_conflict.entry desc, durable.open_conflict.kind desc
+    order by durable.open_conflict.opened_at desc, durable.open_conflict.job_id desc, durable.open_conflict.entry desc, durable.open_conflict.kind desc
     fetch next 1000 rows only
   ) as newest,
   lateral (
@@ -486,7 +490,7 @@ from
         on durable.scope.scope_key = durable.work_state.scope_key
     where (
       durable.work_state.scope_key = newest.scope_key
-      and durable.work_state.work_id = newest.work_id
+      and durable.work_state.work_id = newest.job_id
     )
     offset 0 rows
   ) as job,
@@ -495,12 +499,12 @@ from
     from durable.outcome
     where (
       durable.outcome.scope_key = newest.scope_key
-      and durable.outcome.work_id = newest.work_id
+      and durable.outcome.work_id = newest.job_id
       and durable.outcome.entry = newest.entry
     )
     offset 0 rows
   ) as reported
-order by newest.recorded_at desc, newest.work_id desc, newest.entry desc, newest.kind desc;
+order by newest.opened_at desc, newest.job_id desc, newest.entry desc, newest.kind desc;
 
 -- ConflictSql.USE_SCOPES
 select
@@ -530,9 +534,11 @@ from (
     durable.open_conflict.work_id,
     durable.open_conflict.entry,
     durable.open_conflict.kind,
-    durable.open_conflict.recorded_at
+    durable.open_conflict.recorded_at,
+    durable.open_conflict.job_id,
+    durable.open_conflict.opened_at
   from durable.open_conflict
-  where (durable.open_conflict.recorded_at, durable.open_conflict.work_id, durable.open_conflict.entry, durable.open_conflict.kind) < (cast(:before as timestamp with time zone), cast(:work_id as uuid), :entry, :conflict_kind)
-  order by durable.open_conflict.recorded_at desc, durable.open_conflict.work_id desc, durable.open_conflict.entry desc, durable.open_conflict.kind desc
+  where (durable.open_conflict.opened_at, durable.open_conflict.job_id, durable.open_conflict.entry, durable.open_conflict.kind) < (cast(:before as timestamp with time zone), cast(:work_id as uuid), :entry, :conflict_kind)
+  order by durable.open_conflict.opened_at desc, durable.open_conflict.job_id desc, durable.open_conflict.entry desc, durable.open_conflict.kind desc
   fetch next 1000 rows only
 ) as newest;

@@ -78,7 +78,8 @@ select
   durable.failover.confirmed_at,
   durable.failover.acknowledged_at,
   durable.failover.actor,
-  durable.failover.reason
+  durable.failover.reason,
+  durable.failover.is_copy
 from durable.failover
 order by durable.failover.failover_id desc;
 

@@ -23,4 +23,5 @@ from durable.label
 where (
   durable.label.scope_key = :scope_key
   and durable.label.work_id = cast(:work_id as uuid)
+  and durable.label.name <> '(amount)'
 );

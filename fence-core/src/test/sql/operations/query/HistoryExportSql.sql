@@ -185,8 +185,7 @@ from (
     durable.work.contract_name,
     durable.work.idempotency_key,
     durable.work.provider_key,
-    durable.work.enqueued_at,
-    (durable.work.payload is null) as purged
+    durable.work.enqueued_at
   from durable.work
   where (
     durable.work.scope_key = :scope_key
@@ -253,18 +252,32 @@ from (
         and durable.work_history.recorded_at < cast(:to_time as timestamp with time zone)
       )) is true)
       and page.enqueued_at < cast(:to_time as timestamp with time zone)
-      and (
-        not (page.purged)
-        or (
-          select 1 as one
-          from durable.work_event
-          where (
-            durable.work_event.scope_key = :scope_key
-            and durable.work_event.work_id = page.work_id
+      and (page.work_id = any (array (select scanned.work_id
+      from durable.work_history as scanned
+      where (
+        scanned.scope_key = :scope_key
+        and scanned.work_id > cast(:after as uuid)
+        and scanned.work_id <= (
+          select coalesce(
+            (
+              select durable.work.work_id
+              from durable.work
+              where (
+                durable.work.scope_key = :scope_key
+                and durable.work.work_id > cast(:after as uuid)
+              )
+              order by durable.work.work_id
+              offset 499 rows
+              fetch next 1 rows only
+            ),
+            cast('ffffffff-ffff-ffff-ffff-ffffffffffff' as uuid)
           )
-          fetch next 1 rows only
-        ) is not null
-      )
+        )
+        and (((
+          scanned.recorded_at >= cast(:from_time as timestamp with time zone)
+          and scanned.recorded_at < cast(:to_time as timestamp with time zone)
+        )) is true)
+      ))))
     )
     offset 0 rows
   ) as events

@@ -38,41 +38,6 @@ where (
 )
 returning durable.schedule.scope_key;
 
--- ScheduleAdminSql.LIST
-select
-  durable.all_schedules.scope_id,
-  durable.all_schedules.name,
-  durable.all_schedules.contract_name,
-  durable.all_schedules.expression,
-  durable.all_schedules.zone,
-  durable.all_schedules.declared,
-  durable.all_schedules.paused,
-  durable.all_schedules.next_at,
-  durable.all_schedules.due_at,
-  durable.all_schedules.overdue,
-  durable.all_schedules.last_run_at,
-  durable.all_schedules.last_work_id,
-  durable.all_schedules.skipped_runs,
-  durable.all_schedules.last_skipped_at,
-  durable.all_schedules.error,
-  durable.all_schedules.warning,
-  durable.all_schedules.read_at,
-  case
-    when durable.all_schedules.paused = true then 'PAUSED'
-    when durable.all_schedules.error is not null then 'FAILING'
-    when durable.all_schedules.overdue = true then 'OVERDUE'
-    else 'ACTIVE'
-  end as status
-from durable.all_schedules
-where (
-  :name in (
-    durable.all_schedules.scope_id, durable.all_schedules.contract_name
-  )
-  or (pg_catalog.starts_with(durable.all_schedules.name, :name))
-)
-order by durable.all_schedules.next_at, durable.all_schedules.scope_id, durable.all_schedules.name
-fetch next :limit rows only;
-
 -- ScheduleAdminSql.LIVE_MANIFESTS
 select distinct durable.live_worker.manifest
 from durable.live_worker;
@@ -111,6 +76,7 @@ select
   durable.schedule.last_skipped_at,
   durable.schedule.error,
   durable.schedule.warning,
+  durable.schedule.urgent,
   (pg_catalog.clock_timestamp() + durable.schedule.clock_offset) as now
 from durable.schedule
 where (

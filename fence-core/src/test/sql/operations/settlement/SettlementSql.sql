@@ -126,20 +126,6 @@ from
     )
   ) as jobs;
 
--- SettlementSql.OPEN_OPERATIONS
-select distinct durable.unmatched_outcome.reference
-from durable.unmatched_outcome
-where (
-  durable.unmatched_outcome.scope_key = :scope_key
-  and durable.unmatched_outcome.reference = any (
-    cast(
-      :operations
-      as text[]
-    )
-  )
-  and durable.unmatched_outcome.acknowledged_at is null
-);
-
 -- SettlementSql.SUCCEEDED
 select
   durable.permit.work_id,
@@ -165,7 +151,13 @@ from durable.permit
 where (
   durable.permit.scope_key = :scope_key
   and durable.permit.work_id > cast(:after as uuid)
-  and durable.permit.state = cast('applied' as durable.permit_state)
+  and (
+    durable.permit.state = cast('applied' as durable.permit_state)
+    or (
+      durable.permit.state = cast('unknown' as durable.permit_state)
+      and durable.permit.report = cast('accepted' as durable.fact_kind)
+    )
+  )
 )
 order by durable.permit.work_id
 fetch next 2000 rows only;
