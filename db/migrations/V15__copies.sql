@@ -48,7 +48,6 @@ CREATE TRIGGER scope_home_trg
     FOR EACH ROW EXECUTE FUNCTION durable.record_home();
 
 INSERT INTO durable.home SELECT WHERE EXISTS (SELECT FROM durable.scope);
-INSERT INTO durable.server_start SELECT FROM durable.server WHERE NOT detect_snapshots ON CONFLICT DO NOTHING;
 
 -- Returns whether the store's data ends while a worker was running, more than five minutes before the given time. That
 -- is how a snapshot differs from a crash: the original went on, and the workers of a crashed server soon reconnect.
@@ -70,6 +69,11 @@ BEGIN
                         WHERE commit_no = 0 AND committed_at > last_heartbeat + max_outage);
 END
 $$;
+
+-- Format 1 did not fill server_start. It stays empty if the store that is being migrated looks like a snapshot.
+INSERT INTO durable.server_start SELECT FROM durable.server
+WHERE NOT detect_snapshots AND NOT durable.ends_abruptly_before(pg_catalog.pg_postmaster_start_time())
+ON CONFLICT DO NOTHING;
 
 -- Compares the server with what the store remembers of it. Returns the kind of failover, or null if they match. A value
 -- that is or was hidden is not different. The result is 'unstored' if remember_server() has something to store.
