@@ -261,6 +261,26 @@ class ReportReleaseTest {
   }
 
   @Test
+  void futurePayoutsThatAreCanceledBeforeTheRecovery_waitForTheRecord() {
+    List<String> payouts = List.of("brought-forward", "unsent");
+    payouts.forEach(order -> shop.enqueue(order, request -> request.delay(Duration.ofDays(3))));
+    shop.disconnectStandby();
+    operator.reschedule(WorkFilter.byKey("brought-forward"), Instant.EPOCH, AUDIT);
+    shop.runLater();
+    shop.failOver();
+    shop.run();
+
+    payouts.forEach(shop::cancel);
+    shop.settle();
+    assertThat(payouts).map(shop::effect).containsOnly(Effect.UNKNOWN);
+
+    release(apply(line("brought-forward")));
+    shop.settle();
+    assertThat(payouts).map(shop::effect).containsExactly(Effect.YES, Effect.NO);
+    assertThat(payouts).map(shop.bank::requests).containsExactly(1, 0);
+  }
+
+  @Test
   void futurePayoutThatBecomesDueAfterTheAcknowledgment_needsNoRelease() {
     shop.enqueue("later", request -> request.delay(Duration.ofDays(3)));
     shop.disconnectStandby();
