@@ -29,6 +29,8 @@ final class StubbedProject {
           "pom.xml",
           "internal/pom.xml",
           "internal/packed",
+          "docs/getting-started.md",
+          "docs/guides/testing.md",
           "consumer-it/src/main/java/module-info.java",
           "consumer-it/src/test/java/dev/handofffence/shop/LiquibaseTest.java",
           "fence-core/src/main/java/dev/handofffence/Problem.java",
@@ -92,6 +94,8 @@ final class StubbedProject {
     environment.put(
         "GROUP_PATH",
         run("sed -n 's|^  <groupId>\\(.*\\)<.*|\\1|p' pom.xml | tr . /").output().strip());
+    // This repository has only one commit.
+    assertThat(run("echo previous_release=HEAD >>.ci/lib/versions.sh").status()).isZero();
     String commit = "git -c user.name=Test -c user.email=test@example.org commit -m Test";
     assertThat(run("git init && git add . && " + commit).status()).isZero();
   }

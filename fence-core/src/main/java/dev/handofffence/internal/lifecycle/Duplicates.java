@@ -11,9 +11,12 @@ import dev.handofffence.internal.ledger.Request;
 import dev.handofffence.internal.ledger.Successes.Standing;
 import dev.handofffence.internal.ledger.Successes.Success;
 import dev.handofffence.internal.store.Envelope;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Finds out whether a job has had its effect more than once (protocol section 5). */
 record Duplicates(Ledger ledger) {
@@ -146,37 +149,47 @@ record Duplicates(Ledger ledger) {
   // May there be one that nobody has seen?
 
   /**
-   * Whether an open attempt may have paid in addition to the job's success. Suppose that an
+   * Returns the open attempts that may have paid in addition to the job's success. Suppose that an
    * operator rules out a stalled attempt, the next one pays, and the stalled worker then reports
    * that its call has timed out. Unless that call was safe to repeat, somebody must check for a
    * second payment. Only requests count, and not a claim under another account that has sent
    * nothing.
-   */
-  boolean mayHavePaidToo(Request open) {
-    Declaration declared = open.declared();
-    return any(
-        rivalsOf(open), each -> !declared.allowsRepeats() || !each.declared().reaches(declared));
-  }
-
-  /**
-   * Returns the attempts other than the open one that can have had the job's success. If the job's
-   * only call has timed out and a webhook reports a payment, it is that call's payment, and there
-   * is no second one.
+   *
+   * <p>Another attempt must be able to have had the success. If the job's only call has timed out
+   * and a webhook reports a payment, it is that call's payment, and there is no second one.
    *
    * <p>An attempt that the reconciler has ruled out normally does not count as such another
    * attempt. But suppose that the reconciler's lookups have found nothing for the later, open
    * attempt either, and a payment is then reported. That shows that the lookups overlook payments,
    * so the first attempt may have paid as well.
    */
-  private List<Request> rivalsOf(Request open) {
-    boolean doubtsReconciler =
-        ledger.reports().wasRuledOutByReconciler() && ledger.requests().wasMissed(open);
+  List<Request> mayHavePaidToo() {
+    List<Request> attempts = ledger.requests().attempts();
+    List<Request> ofAll = twoPerDestination(attempts);
+    List<Request> withEffect =
+        twoPerDestination(only(attempts, ledger.operations()::mayHaveEffect));
+    boolean wasRuledOut = ledger.reports().wasRuledOutByReconciler();
     return only(
-        requests(),
-        other ->
-            !other.isLoss()
-                && !other.equals(open)
-                && (doubtsReconciler || ledger.operations().mayHaveEffect(other)));
+        ledger.requests().open(),
+        open ->
+            !open.isLoss()
+                && hasRival(
+                    open, wasRuledOut && ledger.requests().wasMissed(open) ? ofAll : withEffect));
+  }
+
+  private static boolean hasRival(Request open, List<Request> attempts) {
+    Declaration declared = open.declared();
+    return any(
+        attempts,
+        each ->
+            !each.equals(open)
+                && (!declared.allowsRepeats() || !each.declared().reaches(declared)));
+  }
+
+  /** Two are enough to find one that is not the open attempt, without comparing all pairs. */
+  private static List<Request> twoPerDestination(List<Request> attempts) {
+    Map<@Nullable String, Integer> seen = new HashMap<>();
+    return only(attempts, each -> seen.merge(each.declared().destination(), 1, Integer::sum) <= 2);
   }
 
   private List<Request> requests() {

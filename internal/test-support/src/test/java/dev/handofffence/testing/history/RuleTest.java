@@ -343,8 +343,11 @@ class RuleTest {
   @ParameterizedTest
   @EnumSource
   void sentence_isQuotedFromTheProtocol(Rule rule) throws IOException {
+    Path internals = Path.of("../../docs/internals");
     String page =
-        Files.readString(Path.of("../../docs/internals/protocol.md")).replaceAll("\\s+", " ");
+        (Files.readString(internals.resolve("protocol.md"))
+                + Files.readString(internals.resolve("terms.md")))
+            .replaceAll("\\s+", " ");
 
     assertThat(page.contains(rule.sentence())).as(rule.sentence()).isTrue();
   }
