@@ -4,6 +4,7 @@ import static dev.handofffence.ProviderSafety.IDEMPOTENT;
 import static dev.handofffence.fixture.EnqueueFixture.assertRejected;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
 import dev.handofffence.EnqueueResult;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkContract;
@@ -19,7 +20,9 @@ import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.annotation.JsonSerialize;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.ser.std.ToStringSerializer;
 
 /** Tests that an equal payload makes a request a duplicate, even if it is encoded differently. */
 class EqualPayloadTest {
@@ -31,6 +34,24 @@ class EqualPayloadTest {
   record Euros(BigDecimal amount) {}
 
   record Notice(JsonNode data) {}
+
+  /** Like Guava's multimaps, it has only transient fields, and a serializer of its own. */
+  @JsonSerialize(using = ToStringSerializer.class)
+  static final class Account {
+    private final transient String number;
+
+    @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+    Account(String number) {
+      this.number = number;
+    }
+
+    @Override
+    public String toString() {
+      return number;
+    }
+  }
+
+  record Payout(Account to) {}
 
   @AutoClose private static final Store store = new Store();
 
@@ -84,6 +105,13 @@ class EqualPayloadTest {
         .matches(EnqueueResult::isDuplicate);
     assertConflict(notice("{'to':{'b':[2,1],'a':1},'cents':1999}"));
     assertConflict(notice("{'to':{'b':[1,2]},'cents':1999}"));
+  }
+
+  @Test
+  void differenceThatOnlyASerializerSees_isAConflict() {
+    queue.enqueueAndCommit(contract(Payout.class).request("k", new Payout(new Account("alice"))));
+
+    assertConflict(contract(Payout.class).request("k", new Payout(new Account("bob"))));
   }
 
   @Test

@@ -3,7 +3,6 @@ package dev.handofffence.internal.codec;
 import java.lang.reflect.Member;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
-import java.math.BigDecimal;
 import java.util.AbstractMap.SimpleEntry;
 import java.util.Arrays;
 import java.util.Collection;
@@ -27,7 +26,6 @@ final class DeepComparison {
   private static final String CHANGED = " would be read back with a different value";
 
   private final PayloadFields fields;
-  private final boolean ignoresScale;
 
   /**
    * Maps each value that is currently being compared to its copy, in order to detect reference
@@ -36,17 +34,7 @@ final class DeepComparison {
   private final IdentityHashMap<Object, Object> ancestors = new IdentityHashMap<>(4);
 
   DeepComparison(PayloadFields fields) {
-    this(fields, false);
-  }
-
-  private DeepComparison(PayloadFields fields, boolean ignoresScale) {
     this.fields = fields;
-    this.ignoresScale = ignoresScale;
-  }
-
-  /** Returns a comparison for which numerically equal decimals are the same. */
-  static DeepComparison ignoringScale(PayloadFields fields) {
-    return new DeepComparison(fields, true);
   }
 
   /**
@@ -119,8 +107,6 @@ final class DeepComparison {
     } else if (value instanceof Map.Entry<?, ?> entry && copy instanceof Map.Entry<?, ?> other) {
       String keyDifference = difference(entry.getKey(), other.getKey());
       return keyDifference != null ? keyDifference : difference(entry.getValue(), other.getValue());
-    } else if (ignoresScale && value instanceof BigDecimal decimal) {
-      return decimal.compareTo((BigDecimal) copy) == 0 ? null : CHANGED;
     }
     boolean isScalar = value instanceof Enum || PayloadFields.isJdk(value.getClass());
     return isScalar && !Objects.deepEquals(value, copy) ? CHANGED : null;
