@@ -317,6 +317,20 @@ class ReportReleaseTest {
   }
 
   @Test
+  void bulkResolutionOfFailedJobs_isNoWayAroundTheRelease() {
+    shop.fail("failed");
+    loseAPayout();
+
+    CommandResult result = operator.resolve(WorkFilter.byState(FAILED), Evidence.ruledOut(), AUDIT);
+
+    assertThat(result.refused()).containsEntry(Problem.RELEASE_REQUIRED, 1L);
+    assertThat(shop.effect("failed")).isEqualTo(Effect.UNKNOWN);
+
+    release(apply(line("lost")));
+    assertThat(shop.effect("failed")).isEqualTo(Effect.NO);
+  }
+
+  @Test
   void emptyReport_releasesNothing() {
     loseAPayout();
 

@@ -174,6 +174,28 @@ class StoredFormatsTest {
     }
   }
 
+  @Tag("slow")
+  @ParameterizedTest
+  @CsvSource({"0 seconds, false", "2 days, true"})
+  void snapshotThatIsMigratedAfterItsRestore_isACopy(String age, boolean isCopy)
+      throws IOException {
+    try (ReleasedStore store = new ReleasedStore("format-1/plain")) {
+      store.execute(
+          """
+          DELETE FROM durable.server_start;
+          INSERT INTO durable.worker (worker_id, display_name, epoch) VALUES (gen_random_uuid(), 'billing-7', gen_random_uuid())
+          """);
+      store.letPass(age);
+
+      Shop.store(store.url).deploy();
+      store.execute("SELECT durable.check_server()");
+
+      try (Shop shop = store.open()) {
+        assertThat(shop.operator.failovers().list().get(0).isCopy()).isEqualTo(isCopy);
+      }
+    }
+  }
+
   /** Lists the values of the columns that the earlier format had, whatever their names are now. */
   private static List<String> rows(ReleasedStore store) {
     String query =
