@@ -43,6 +43,8 @@ class StartTimeTest {
     billing.queue().enqueueAndCommit(renewal.request("order", "x").delay(ofDays(30)));
 
     store.rotateEpoch();
+    var failovers = store.operator().failovers();
+    failovers.acknowledge(failovers.list().get(0).id(), AUDIT);
 
     assertRunsAfter(ofDays(30), renewal);
     store.confirmNoDataLoss(); // ends the replay period for the next test
