@@ -28,17 +28,24 @@ import java.util.stream.Stream;
  * @param amounts empty if amounts are not read
  */
 record DefaultSettlementFormat(
-    Map<Column, List<String>> names,
+    Map<Column, String> names,
     Map<String, Status> statuses,
     boolean isAllApplied,
     Optional<AmountNotation> amounts,
+    Optional<Character> paymentSign,
     Optional<String> currency,
     Charset encoding)
     implements SettlementFormat {
 
   static final SettlementFormat DEFAULT =
       new DefaultSettlementFormat(
-          Map.of(), Map.of(), false, Optional.empty(), Optional.empty(), StandardCharsets.UTF_8);
+          Map.of(),
+          Map.of(),
+          false,
+          Optional.empty(),
+          Optional.empty(),
+          Optional.empty(),
+          StandardCharsets.UTF_8);
 
   private static final Pattern INSIGNIFICANT = Pattern.compile("[\\s\\p{Z}\\p{Cf}_-]");
 
@@ -52,20 +59,23 @@ record DefaultSettlementFormat(
 
   @Override
   public SettlementFormat column(Column column, String name) {
-    List<String> known = names.getOrDefault(column, List.of());
+    String known = names.get(column);
     if (normalize(name).isEmpty()) {
       throw invalid("the name of the column " + defaultName(column) + " must not be empty");
-    } else if (known.contains(name)) {
+    } else if (name.equals(known)) {
       return this;
-    } else if (!known.isEmpty() && column != Column.AMOUNT) {
+    } else if (known != null && column == Column.AMOUNT) {
       throw invalid(
-          "the column %s is already named %s".formatted(defaultName(column), known.get(0)));
+          "the column amount is already named %s. Of two columns for debits and credits, name that of the jobs' payments amount, and the other opposite_amount"
+              .formatted(known));
+    } else if (known != null) {
+      throw invalid("the column %s is already named %s".formatted(defaultName(column), known));
     }
-    Map<Column, List<String>> changed = new EnumMap<>(Column.class);
+    Map<Column, String> changed = new EnumMap<>(Column.class);
     changed.putAll(names);
-    changed.put(column, Stream.concat(known.stream(), Stream.of(name)).toList());
+    changed.put(column, name);
     return new DefaultSettlementFormat(
-        changed, statuses, isAllApplied, amounts, currency, encoding);
+        changed, statuses, isAllApplied, amounts, paymentSign, currency, encoding);
   }
 
   @Override
@@ -75,12 +85,14 @@ record DefaultSettlementFormat(
     if (known != null && known != meaning) {
       throw invalid("the status \"%s\" already means %s".formatted(value, defaultName(known)));
     }
-    return new DefaultSettlementFormat(names, changed, isAllApplied, amounts, currency, encoding);
+    return new DefaultSettlementFormat(
+        names, changed, isAllApplied, amounts, paymentSign, currency, encoding);
   }
 
   @Override
   public SettlementFormat allApplied() {
-    return new DefaultSettlementFormat(names, statuses, true, amounts, currency, encoding);
+    return new DefaultSettlementFormat(
+        names, statuses, true, amounts, paymentSign, currency, encoding);
   }
 
   @Override
@@ -98,20 +110,32 @@ record DefaultSettlementFormat(
 
   private SettlementFormat reading(AmountNotation notation) {
     Optional<AmountNotation> only = Optional.of(once("notation of amounts", amounts, notation));
-    return new DefaultSettlementFormat(names, statuses, isAllApplied, only, currency, encoding);
+    return new DefaultSettlementFormat(
+        names, statuses, isAllApplied, only, paymentSign, currency, encoding);
+  }
+
+  @Override
+  public SettlementFormat paymentSign(char sign) {
+    if (sign != '-' && sign != '+') {
+      throw invalid("the sign of payments must be - or +");
+    }
+    Optional<Character> only = Optional.of(once("sign of payments", paymentSign, sign));
+    return new DefaultSettlementFormat(
+        names, statuses, isAllApplied, amounts, only, currency, encoding);
   }
 
   @Override
   public SettlementFormat currency(String code) {
     String known = Amount.of(BigDecimal.ZERO, code).currency().getCurrencyCode();
     return new DefaultSettlementFormat(
-        names, statuses, isAllApplied, amounts, Optional.of(known), encoding);
+        names, statuses, isAllApplied, amounts, paymentSign, Optional.of(known), encoding);
   }
 
   @Override
   public SettlementFormat encoding(Charset charset) {
     Objects.requireNonNull(charset, "charset");
-    return new DefaultSettlementFormat(names, statuses, isAllApplied, amounts, currency, charset);
+    return new DefaultSettlementFormat(
+        names, statuses, isAllApplied, amounts, paymentSign, currency, charset);
   }
 
   @Override
@@ -119,6 +143,8 @@ record DefaultSettlementFormat(
     if (amounts.isEmpty()
         && (names.containsKey(Column.AMOUNT)
             || names.containsKey(Column.CURRENCY)
+            || names.containsKey(Column.OPPOSITE_AMOUNT)
+            || paymentSign.isPresent()
             || currency.isPresent())) {
       throw invalid(
           "to read amounts, declare their decimal mark (--decimal-mark), or that they are in minor units (--minor-units)");
@@ -131,16 +157,16 @@ record DefaultSettlementFormat(
     }
   }
 
-  /** Returns the names under which a column is looked for. */
-  List<String> namesOf(Column column) {
-    return names.getOrDefault(column, List.of(defaultName(column)));
+  /** Returns the name under which a column is looked for. */
+  String nameOf(Column column) {
+    return names.getOrDefault(column, defaultName(column));
   }
 
   /** Returns the names by which the header is recognized. */
   private List<String> requiredNames() {
     return Stream.of(Column.values())
         .filter(column -> column == Column.REFERENCE || names.containsKey(column))
-        .flatMap(column -> namesOf(column).stream())
+        .map(this::nameOf)
         .distinct()
         .toList();
   }

@@ -25,7 +25,8 @@ final class ReportColumns {
     this.format = format;
     this.header = header;
     for (Column column : Column.values()) {
-      boolean isAboutAmounts = column == Column.AMOUNT || column == Column.CURRENCY;
+      boolean isAboutAmounts =
+          column == Column.AMOUNT || column == Column.OPPOSITE_AMOUNT || column == Column.CURRENCY;
       if (!isAboutAmounts || format.amounts().isPresent()) {
         positions.put(column, find(column));
       }
@@ -50,10 +51,7 @@ final class ReportColumns {
   }
 
   private List<Integer> find(Column column) {
-    return format.namesOf(column).stream().flatMap(name -> find(column, name).stream()).toList();
-  }
-
-  private List<Integer> find(Column column, String name) {
+    String name = format.nameOf(column);
     boolean isNamed = format.names().containsKey(column);
     List<Integer> found = where(cell -> normalize(cell).equals(normalize(name)));
     if (found.size() > 1 && isNamed && where(name::equals).size() == 1) {
@@ -107,14 +105,7 @@ final class ReportColumns {
 
   /** Returns a row's cell, which is empty if the file or the row lacks the column. */
   String cell(Row row, Column column) {
-    return has(column) ? cell(row, column, at(column).get(0)) : "";
-  }
-
-  List<String> cells(Row row, Column column) {
-    return at(column).stream().map(position -> cell(row, column, position)).toList();
-  }
-
-  private String cell(Row row, Column column, int position) {
+    int position = has(column) ? at(column).get(0) : Integer.MAX_VALUE;
     String cell = position < row.cells().size() ? row.cells().get(position) : "";
     if (cell.indexOf(REPLACEMENT_CHARACTER) >= 0) {
       throw malformed(

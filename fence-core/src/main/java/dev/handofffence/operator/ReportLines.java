@@ -15,7 +15,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -36,6 +35,9 @@ final class ReportLines implements SettlementFile {
   /** What remains of quoting, of a formula such as ="17", or of a spreadsheet's error. */
   private static final Pattern DAMAGED =
       Pattern.compile("(?s)['=\u2018\u201C\u201E].*|.*[\"\\p{Cf}].*|#(N/A|[A-Z/0]+[!?]|#+)");
+
+  /** A plus that is not part of an exponent. */
+  private static final Pattern PLUS_SIGN = Pattern.compile("(?<!\\d[Ee])\\+");
 
   private static final Pattern KEY_QUOTES = Pattern.compile("[\"'={}]");
 
@@ -136,18 +138,23 @@ final class ReportLines implements SettlementFile {
     String fallback = isMapped && !value.isEmpty() ? value : status.name().toLowerCase(Locale.ROOT);
     String reason = code.isEmpty() ? fallback : code;
     String lineId = id(row, Column.LINE_ID);
+    Optional<Amount> own = amount(row, Column.AMOUNT);
+    Optional<Amount> booked = booked(row, own);
+    boolean isOpposite = !hasFailed && isOpposite(row, status, own, booked);
     SettlementLine line =
         checked(
             row,
             "reference must have 1 to 255 printable characters",
             () ->
-                switch (status) {
-                  case APPLIED -> SettlementLine.applied(reference);
-                  case PENDING -> SettlementLine.pending(reference);
-                  case REVERSED -> SettlementLine.reversed(reason, reference);
-                  case REJECTED -> SettlementLine.rejected(reason, reference);
-                  case IGNORE -> throw new IllegalArgumentException();
-                });
+                isOpposite
+                    ? SettlementLine.opposite(reference)
+                    : switch (status) {
+                      case APPLIED -> SettlementLine.applied(reference);
+                      case PENDING -> SettlementLine.pending(reference);
+                      case REVERSED -> SettlementLine.reversed(reason, reference);
+                      case REJECTED -> SettlementLine.rejected(reason, reference);
+                      case IGNORE -> throw new IllegalArgumentException();
+                    });
     // Unlike a reference, a key has a fixed form, so it is recognized within quotes too.
     String key = KEY_QUOTES.matcher(columns.cell(row, Column.PROVIDER_KEY)).replaceAll("");
     SettlementLine keyed = WorkFilter.parseId(key).map(line::providerKey).orElse(line);
@@ -155,7 +162,7 @@ final class ReportLines implements SettlementFile {
         lineId.isEmpty()
             ? keyed
             : checked(row, "line_id must have at most 255 characters", () -> keyed.lineId(lineId));
-    return amount(row).map(named::amount).orElse(named);
+    return booked.map(named::amount).orElse(named);
   }
 
   /** A damaged reference would be stored permanently, and look like a second payment. */
@@ -176,10 +183,47 @@ final class ReportLines implements SettlementFile {
     return id;
   }
 
-  private Optional<Amount> amount(Row row) {
-    List<String> cells =
-        columns.cells(row, Column.AMOUNT).stream().filter(cell -> !cell.isEmpty()).toList();
-    if (cells.isEmpty()) {
+  /** Returns the amount of the column that has one, which is zero only if no other is. */
+  private Optional<Amount> booked(Row row, Optional<Amount> own) {
+    Optional<Amount> opposite = amount(row, Column.OPPOSITE_AMOUNT);
+    if (signum(own) != 0 && signum(opposite) != 0) {
+      throw malformed(row, "only one of its amount columns can have an amount");
+    }
+    return own.isEmpty() || signum(opposite) != 0 ? opposite : own;
+  }
+
+  /**
+   * Whether an applied or pending line is no payment. A statement calls a credit "booked" too, and
+   * a return carries the key of its payment.
+   *
+   * @param own the amount in the column of the payments
+   * @param booked the amount in either column
+   */
+  private boolean isOpposite(
+      Row row, Status status, Optional<Amount> own, Optional<Amount> booked) {
+    if (booked.isEmpty()) {
+      if (status == Status.APPLIED && columns.has(Column.AMOUNT)) {
+        throw malformed(
+            row,
+            "it is applied, but has no amount. If debits and credits have their own columns, name the other with --column opposite_amount=NAME");
+      }
+      return false;
+    } else if (format.paymentSign().isEmpty()
+        && (signum(own) < 0 || PLUS_SIGN.matcher(columns.cell(row, Column.AMOUNT)).find())) {
+      throw malformed(
+          row,
+          "its amount has a sign, so it may be a payment or a return. Say which sign the jobs' payments have, with --payment-sign - or --payment-sign +");
+    }
+    return signum(own) != (format.paymentSign().orElse('+') == '-' ? -1 : 1);
+  }
+
+  private static int signum(Optional<Amount> amount) {
+    return amount.map(each -> each.value().signum()).orElse(0);
+  }
+
+  private Optional<Amount> amount(Row row, Column column) {
+    String cell = columns.cell(row, column);
+    if (cell.isEmpty()) {
       return Optional.empty();
     }
     AmountNotation notation = format.amounts().orElseThrow();
@@ -190,18 +234,9 @@ final class ReportLines implements SettlementFile {
             "currency must be an ISO 4217 code, such as EUR",
             () -> Amount.of(BigDecimal.ZERO, code).currency());
     String rule = "amount must be " + notation.description + ", in " + currency;
-    Amount found = null;
-    for (String cell : cells) {
-      Amount amount =
-          checked(row, rule, () -> notation.parse(cell, currency))
-              .orElseThrow(() -> malformed(row, rule));
-      if (found == null || found.value().signum() == 0) {
-        found = amount;
-      } else if (amount.value().signum() != 0) {
-        throw malformed(row, "only one of its amount columns can have an amount");
-      }
-    }
-    return Optional.of(Objects.requireNonNull(found));
+    return Optional.of(
+        checked(row, rule, () -> notation.parse(cell, currency))
+            .orElseThrow(() -> malformed(row, rule)));
   }
 
   private static <T> T checked(Row row, String rule, Supplier<T> value) {

@@ -17,7 +17,8 @@ import java.nio.charset.Charset;
  *         .column(Column.REFERENCE, "Bank reference")
  *         .column(Column.PROVIDER_KEY, "End-to-end ID")
  *         .status("Booked", Status.APPLIED)
- *         .decimalMark(',');
+ *         .decimalMark(',')
+ *         .paymentSign('-');
  * }</pre>
  *
  * <p>The separator can be a comma, a semicolon, a tab or a vertical bar. The header is the first
@@ -38,9 +39,15 @@ public sealed interface SettlementFormat permits DefaultSettlementFormat {
     /** The reason for a rejection or a reversal. */
     CODE,
     /**
-     * The {@linkplain SettlementLine#amount(dev.handofffence.Amount) amount}, which may be empty.
+     * The {@linkplain SettlementLine#amount(dev.handofffence.Amount) amount} of a payment. An
+     * applied line must have one.
      */
     AMOUNT,
+    /**
+     * In a file with one column for debits and one for credits, the one that is not {@link
+     * #AMOUNT}. An applied or pending line with an amount here is {@link SettlementLine#opposite}.
+     */
+    OPPOSITE_AMOUNT,
     /** The ISO 4217 code of the amount's currency. */
     CURRENCY,
     /** The provider's {@linkplain SettlementLine#lineId(String) ID of the line} itself. */
@@ -67,8 +74,7 @@ public sealed interface SettlementFormat permits DefaultSettlementFormat {
   }
 
   /**
-   * Names a column, which the file must then have. Only {@link Column#AMOUNT} can have several, for
-   * a file with one column for debits and one for credits.
+   * Names a column, which the file must then have.
    *
    * @param column what the column holds
    * @param name its name in the header
@@ -119,6 +125,19 @@ public sealed interface SettlementFormat permits DefaultSettlementFormat {
    */
   @CheckReturnValue
   SettlementFormat minorUnits();
+
+  /**
+   * Says which sign the jobs' payments have in the amount column. An applied or pending line with
+   * the other sign, or with zero, is {@link SettlementLine#opposite}. Without this statement, a
+   * file is refused if such a line has a sign.
+   *
+   * @param sign a minus, or a plus, which includes amounts without a sign
+   * @return a copy with this sign
+   * @throws FenceException {@link Problem#INVALID_REQUEST} for any other character, or if the
+   *     format already has the other sign
+   */
+  @CheckReturnValue
+  SettlementFormat paymentSign(char sign);
 
   /**
    * Sets the currency of all amounts, for a file without a currency column.

@@ -31,7 +31,8 @@ public interface SettlementResult {
 
   /**
    * {@return the other listed jobs whose reports contradict each other, such as a failed job that
-   * was charged, a success that was also rejected, or an outcome that an operator has overruled}
+   * was charged, a success that was also rejected, an outcome that an operator has overruled, or
+   * money that came back but may not undo the payment}
    */
   List<Job> contradicted();
 
@@ -91,7 +92,7 @@ public interface SettlementResult {
     /** {@return the sum of the pending lines} */
     Amount pending();
 
-    /** {@return the sum of the reversed lines} */
+    /** {@return the sum of the reversed and the opposite lines} */
     Amount reversed();
 
     /** {@return the part of the other three sums that matches no job} */

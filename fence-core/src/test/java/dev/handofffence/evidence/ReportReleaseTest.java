@@ -93,6 +93,22 @@ class ReportReleaseTest {
   }
 
   @Test
+  void jobWhoseMoneyCameBack_isNotReleasedAsUnpaid() {
+    shop.disconnectStandby();
+    shop.attempt("paid");
+    shop.failOver();
+    List.of("paid", "unsent").forEach(shop::attempt);
+    SettlementLine credit =
+        SettlementLine.opposite("credit").providerKey(shop.work("paid").providerKey());
+
+    assertRefused(apply(credit), Problem.INVALID_REQUEST, "AMOUNT_DIFFERS");
+
+    assertThat(release(apply(credit, line("paid"))).changed()).isOne();
+    shop.runLater();
+    assertThat(List.of("paid", "unsent")).map(shop.bank::requests).containsOnly(1);
+  }
+
+  @Test
   void periodMustCoverTheFailover_andEndInThePast() {
     loseAPayout();
     FailoverView failover = operator.failovers().list().get(0);

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import dev.handofffence.Amount;
 import dev.handofffence.Effect;
+import dev.handofffence.Outcome;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.evidence.Bank.Reply;
 import dev.handofffence.fixture.Keys;
@@ -17,9 +18,11 @@ import dev.handofffence.operator.Settlement;
 import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.SettlementResult;
 import dev.handofffence.operator.SettlementResult.AmountDifference;
+import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
@@ -80,7 +83,134 @@ class SettlementAmountTest {
 
     shop.reconcile(false, SettlementLine.reversed("AC04", tenfold.reference()).amount(euros(700)));
     assertThat(shop.conflicts(ORDER)).containsExactly(AMOUNT_DIFFERS);
-    assertThat(shop.effect(ORDER)).isEqualTo(Effect.NO);
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"100, EUR", "0, USD", "1000, USD", "1001, EUR"})
+  void returnOfAnotherAmount_isLeftToAnOperator(long cents, String currency) {
+    shop.attempt(ORDER);
+    SettlementLine line = returned(ORDER).amount(Amount.ofMinorUnits(cents, currency));
+
+    assertThat(shop.reconcile(false, applied(ORDER), line).amountDifferences()).hasSize(1);
+    var details = shop.details(ORDER);
+    shop.reconcile(false, applied(ORDER), line);
+    shop.run();
+
+    assertThat(shop.details(ORDER).history()).isEqualTo(details.history());
+    assertThat(shop.conflicts(ORDER)).containsExactly(AMOUNT_DIFFERS);
+    assertThat(shop.callbacks(ORDER)).map(Shop.Notification::effect).containsExactly(Effect.YES);
+
+    shop.correct(WorkFilter.byKey(ORDER), Outcome.reversed("AC04", reference(ORDER)));
+    operator.acknowledge(operator.conflicts().get(0), AUDIT);
+    shop.reconcile(false, applied(ORDER), line);
+    shop.run();
+
+    assertThat(shop.conflicts(ORDER)).isEmpty();
+    assertThat(shop.callbacks(ORDER))
+        .map(Shop.Notification::effect)
+        .containsExactly(Effect.YES, Effect.NO);
+  }
+
+  @Test
+  void partialReturn_leavesAnUnknownEffectUnknown() {
+    shop.attempt(ORDER, Reply.PAY_THEN_TIME_OUT);
+
+    shop.reconcile(false, returned(ORDER).amount(euros(100)));
+
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+    assertThat(shop.conflicts(ORDER)).containsExactly(AMOUNT_DIFFERS);
+    shop.resolve(WorkFilter.byKey(ORDER), Outcome.applied("receipt", reference(ORDER)));
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "-1000, 1, false, NO",
+    "-1000, 1, true, NO",
+    "10000, 1, false, YES",
+    "10000, 1, true, YES",
+    "1000, 2, false, YES",
+    "1000, 2, true, YES"
+  })
+  void returnOfTheJobsAmount_countsOnlyIfThatWasPaid(
+      long paid, int times, boolean isLater, Effect effect) {
+    shop.attempt(ORDER);
+    List<SettlementLine> lines =
+        new ArrayList<>(Collections.nCopies(times, applied(ORDER).amount(euros(paid))));
+    if (isLater) {
+      shop.reconcile(false, lines.toArray(SettlementLine[]::new));
+      lines.clear();
+    }
+    lines.add(0, returned(ORDER).amount(euros(1000)));
+
+    SettlementResult result = shop.reconcile(false, lines.toArray(SettlementLine[]::new));
+
+    assertThat(shop.effect(ORDER)).isEqualTo(effect);
+    assertThat(result.agrees()).isEqualTo(effect == Effect.NO);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"100, YES", "1000, NO"})
+  void jobWithoutAnAmount_hasItsReturnComparedWithItsPayment(long cents, Effect effect) {
+    shop.deploy(ProviderSafety.MANUAL_RESOLUTION);
+    shop.attempt(ORDER);
+
+    SettlementResult result =
+        shop.reconcile(
+            false, applied(ORDER).amount(euros(1000)), returned(ORDER).amount(euros(cents)));
+
+    assertThat(shop.effect(ORDER)).isEqualTo(effect);
+    assertThat(result.agrees()).isEqualTo(effect == Effect.NO);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"100, false", "1000, true"})
+  void returnThatPrecedesItsJobsReference_countsOnlyOnceItIsCompared(
+      long cents, boolean endsDispute) {
+    shop.attempt(ORDER, Reply.PAY_THEN_TIME_OUT);
+    SettlementLine keyless = SettlementLine.reversed("AC04", reference(ORDER)).amount(euros(cents));
+    shop.reconcile(false, keyless);
+
+    shop.reconcile(false, applied(ORDER).amount(euros(1000)));
+    shop.settle();
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+    assertThat(shop.conflicts(ORDER)).isNotEmpty();
+
+    shop.reconcile(false, keyless);
+    assertThat(shop.conflicts(ORDER).isEmpty()).isEqualTo(endsDispute);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void oppositeLine_isNeitherAPaymentNorAReversal(boolean hasPayment) {
+    shop.attempt(ORDER, Reply.PAY_THEN_TIME_OUT);
+    SettlementLine credit =
+        SettlementLine.opposite(reference(ORDER))
+            .providerKey(shop.work(ORDER).providerKey())
+            .amount(euros(1000));
+    SettlementLine[] report =
+        hasPayment
+            ? new SettlementLine[] {applied(ORDER).amount(euros(1000)), credit}
+            : new SettlementLine[] {credit};
+
+    SettlementResult result = shop.reconcile(false, report);
+    shop.reconcile(false, report);
+
+    assertThat(shop.effect(ORDER)).isEqualTo(hasPayment ? Effect.YES : Effect.UNKNOWN);
+    assertThat(shop.conflicts(ORDER)).containsExactly(AMOUNT_DIFFERS);
+    assertThat(result.contradicted()).hasSize(1);
+    assertThat(result.totals().get(0).applied()).isEqualTo(euros(hasPayment ? 1000 : 0));
+    assertThat(result.totals().get(0).reversed()).isEqualTo(euros(1000));
+  }
+
+  @Test
+  void oppositeLineWithoutAJob_isOnlyListed() {
+    shop.attempt(ORDER, Reply.PAY_THEN_TIME_OUT);
+    SettlementLine credit = SettlementLine.opposite("customer").amount(euros(5));
+
+    assertThat(shop.reconcile(false, credit).withoutJob()).containsExactly(credit);
+    assertThat(storedLines()).isEqualTo("0");
   }
 
   @Test
@@ -213,6 +343,11 @@ class SettlementAmountTest {
 
   private SettlementLine applied(String order) {
     return SettlementLine.applied(reference(order)).providerKey(shop.work(order).providerKey());
+  }
+
+  private SettlementLine returned(String order) {
+    return SettlementLine.reversed("AC04", reference(order))
+        .providerKey(shop.work(order).providerKey());
   }
 
   private String reference(String order) {

@@ -38,7 +38,8 @@ class SettlementGuideTest {
           .column(Column.REFERENCE, "Bank reference")
           .column(Column.PROVIDER_KEY, "End-to-end ID")
           .status("Booked", Status.APPLIED)
-          .decimalMark(',');
+          .decimalMark(',')
+          .paymentSign('-');
 
   SettlementResult check(InputStream csv, Instant from, Instant to) throws IOException {
     Settlement period = Settlement.of("send-payout", from, to);

@@ -3,6 +3,7 @@ package dev.handofffence.operator;
 import static dev.handofffence.operator.SettlementFormat.Column.AMOUNT;
 import static dev.handofffence.operator.SettlementFormat.Column.CURRENCY;
 import static dev.handofffence.operator.SettlementFormat.Column.LINE_ID;
+import static dev.handofffence.operator.SettlementFormat.Column.OPPOSITE_AMOUNT;
 import static dev.handofffence.operator.SettlementFormat.Column.PROVIDER_KEY;
 import static dev.handofffence.operator.SettlementFormat.Column.REFERENCE;
 import static dev.handofffence.operator.SettlementFormat.Column.STATUS;
@@ -67,13 +68,14 @@ class SettlementFormatTest {
             .column(STATUS, "Art")
             .column(LINE_ID, "Posten")
             .column(AMOUNT, "Soll")
-            .column(AMOUNT, "Haben")
+            .column(OPPOSITE_AMOUNT, "Haben")
             .column(CURRENCY, "Währung")
             .status("ausgeführt", Status.APPLIED)
             .status("Retoure", Status.REVERSED)
             .status("Gebühr", Status.IGNORE)
             .status("", Status.IGNORE)
-            .decimalMark(',');
+            .decimalMark(',')
+            .paymentSign('-');
     String text =
         """
         Kontoauszug für Mai
@@ -138,16 +140,46 @@ class SettlementFormatTest {
           """)
   void amount_hasTheDeclaredNotation(char mark, String cell, BigDecimal value) throws IOException {
     SettlementFormat format =
-        (mark == 'm' ? CSV.minorUnits() : CSV.decimalMark(mark)).currency("EUR");
-    String text = "reference;amount\nch_1;" + cell + "\nch_2;\n";
+        (mark == 'm' ? CSV.minorUnits() : CSV.decimalMark(mark))
+            .currency("EUR")
+            .paymentSign(value != null && value.signum() < 0 ? '-' : '+');
+    String text = "reference;amount;status\nch_1;" + cell + ";applied\nch_2;;pending\n";
 
     if (value == null) {
       assertThatThrownBy(() -> read(format, text, UTF_8))
           .hasMessageContainingAll("Line 2", "amount must be");
     } else {
       assertThat(read(format, text, UTF_8))
-          .containsExactly(applied("ch_1").amount(Amount.of(value, "EUR")), applied("ch_2"));
+          .containsExactly(
+              applied("ch_1").amount(Amount.of(value, "EUR")), SettlementLine.pending("ch_2"));
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "-, applied;-5;, applied",
+    "-, applied;+5;, opposite",
+    "-, applied;5;, opposite",
+    "-, pending;5;, opposite",
+    "+, applied;5;, applied",
+    "+, applied;(5);, opposite",
+    ", applied;5;0, applied",
+    ", applied;5E+1;, applied",
+    ", applied;;5, opposite",
+    ", applied;0;5, opposite",
+    ", applied;0;, opposite",
+    ", reversed;-5;, reversed",
+    ", reversed;;5, reversed"
+  })
+  void onlyTheDirectionOfPayments_isAPayment(Character sign, String row, String status)
+      throws IOException {
+    SettlementFormat format = CSV.decimalMark('.').currency("EUR").column(OPPOSITE_AMOUNT, "in");
+    String text = "reference;status;amount;in\nch_1;" + row;
+
+    assertThat(read(sign == null ? format : format.paymentSign(sign), text, UTF_8))
+        .singleElement()
+        .asString()
+        .contains(status);
   }
 
   static Stream<Arguments> refusedFiles() {
@@ -177,13 +209,18 @@ class SettlementFormatTest {
         arguments("1000000", CSV, "reference\n" + "x".repeat(3_000_000)),
         arguments("column of its own", CSV.column(LINE_ID, "reference"), "reference\n"),
         arguments("--decimal-mark", CSV.column(AMOUNT, "sum"), "reference,sum\n"),
+        arguments("--decimal-mark", CSV.paymentSign('-'), "reference\n"),
+        arguments("--decimal-mark", CSV.column(OPPOSITE_AMOUNT, "in"), "reference,in\n"),
         arguments("no amount column", amounts, "reference,status,sum\n"),
         arguments("--currency", amounts, "reference,amount\n"),
         arguments("not both", amounts.currency("EUR"), "reference,amount,currency\n"),
+        arguments("--payment-sign", amounts, "reference,amount,currency\na,1,EUR\nb,-1,EUR"),
+        arguments("--payment-sign", amounts, "reference,amount,currency\na,+1,EUR"),
+        arguments("opposite_amount", amounts, "reference,amount,currency\na,,EUR"),
         arguments("ISO 4217", amounts, "reference,amount,currency\na,1,Euro"),
         arguments(
             "only one of its amount columns",
-            amounts.currency("EUR").column(AMOUNT, "in").column(AMOUNT, "out"),
+            amounts.currency("EUR").column(AMOUNT, "in").column(OPPOSITE_AMOUNT, "out"),
             "reference,in,out\na,1,2"));
   }
 
@@ -200,6 +237,11 @@ class SettlementFormatTest {
         .hasMessageContaining("already means applied");
     assertThatThrownBy(() -> CSV.column(REFERENCE, "a").column(REFERENCE, "b"))
         .hasMessageContaining("already named a");
+    assertThatThrownBy(() -> CSV.column(AMOUNT, "Debit").column(AMOUNT, "Credit"))
+        .hasMessageContaining("opposite_amount");
+    assertThatThrownBy(() -> CSV.paymentSign('-').paymentSign('+'))
+        .hasMessageContaining("only once");
+    assertThatThrownBy(() -> CSV.paymentSign('D')).hasMessageContaining("- or +");
     assertThatThrownBy(() -> CSV.minorUnits().decimalMark(',')).hasMessageContaining("only once");
   }
 

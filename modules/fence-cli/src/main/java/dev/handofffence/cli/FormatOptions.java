@@ -31,7 +31,7 @@ final class FormatOptions {
       names = "--column",
       paramLabel = "COLUMN=NAME",
       description =
-          "The file's name for reference, provider_key, status, code, amount, currency or line_id.")
+          "The file's name for reference, provider_key, status, code, amount, opposite_amount, currency or line_id.")
   private List<String> columns = new ArrayList<>();
 
   @Option(
@@ -55,6 +55,12 @@ final class FormatOptions {
       names = "--minor-units",
       description = "Compares the amounts, which are whole numbers of minor units, such as cents.")
   private boolean hasMinorUnits;
+
+  @Option(
+      names = "--payment-sign",
+      paramLabel = "SIGN",
+      description = "The sign of the jobs' payments, - or +, in a file with signed amounts.")
+  private @Nullable Character paymentSign;
 
   @Option(
       names = "--currency",
@@ -108,6 +114,7 @@ final class FormatOptions {
     format = isAllApplied ? format.allApplied() : format;
     format = decimalMark == null ? format : format.decimalMark(decimalMark);
     format = hasMinorUnits ? format.minorUnits() : format;
+    format = paymentSign == null ? format : format.paymentSign(paymentSign);
     format = currency == null ? format : format.currency(currency);
     return encoding == null ? format : format.encoding(encoding);
   }

@@ -94,7 +94,7 @@ final class Findings {
             line.amount().get().currency().getCurrencyCode(), currency -> new Sums());
     if (line.isPending()) {
       sums.pending = sums.pending.add(value);
-    } else if (line.isReversed()) {
+    } else if (line.isReversed() || line.isOpposite()) {
       sums.reversed = sums.reversed.add(value);
     } else {
       sums.applied = sums.applied.add(value);
@@ -111,6 +111,7 @@ final class Findings {
       return Optional.of(Kind.DUPLICATE);
     } else if (isListed
         && (listed.exceedsLimit()
+            || !listed.differing().containsAll(listed.undecided())
             || conflicts.contains(WorkConflict.Kind.UNEXPECTED_EFFECT)
             || conflicts.contains(WorkConflict.Kind.REJECTED_EFFECT))) {
       return Optional.of(Kind.CONTRADICTED);

@@ -13,8 +13,10 @@ import dev.handofffence.operator.SettlementLine;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param isListedTwice whether one operation has several applied lines
  * @param exceedsLimit whether the job has too many operations to take all lines
  * @param differing the lines with another amount than the job's
+ * @param undecided the lines that bring money back, but are left to an operator
  */
 record JobLines(
     List<SettlementLine> lines,
@@ -33,12 +36,11 @@ record JobLines(
     List<Fact> facts,
     boolean isListedTwice,
     boolean exceedsLimit,
-    List<SettlementLine> differing) {
+    List<SettlementLine> differing,
+    List<SettlementLine> undecided) {
 
   static JobLines of(Job job, List<SettlementLine> lines, @Nullable Amount expected) {
-    List<Fact> outcomes = lines.stream().map(JobLines::fact).toList();
-    List<Fact> admitted = OperationLimit.admitted(job, outcomes);
-    List<Fact> facts = new ArrayList<>(admitted);
+    List<Fact> notes = new ArrayList<>();
     // An address that is set twice is simply set.
     boolean canRepeat = job.policy().safety() == ProviderSafety.IDEMPOTENT;
     boolean isListedTwice = false;
@@ -47,20 +49,65 @@ record JobLines(
     for (SettlementLine line : lines) {
       if (isApplied(line) && !applied.add(line.reference()) && !canRepeat) {
         isListedTwice = true;
-        facts.add(Mismatch.LISTED_TWICE.about(line.reference()));
+        notes.add(Mismatch.LISTED_TWICE.about(line.reference()));
       }
       if (expected != null && movesMoney(line) && differs(line.amount(), expected)) {
         differing.add(line);
-        Mismatch mismatch = line.isReversed() ? Mismatch.RETURNED_AMOUNT : Mismatch.AMOUNT;
-        facts.add(mismatch.about(line.reference()));
+        if (!line.isReversed() && !line.isOpposite()) {
+          notes.add(Mismatch.AMOUNT.about(line.reference()));
+        }
       }
     }
-    boolean exceedsLimit = admitted.size() < outcomes.size();
-    return new JobLines(
-        lines, expected, exceedsLimit ? admitted : facts, isListedTwice, exceedsLimit, differing);
+    List<SettlementLine> undecided =
+        lines.stream()
+            .filter(
+                line ->
+                    line.isOpposite()
+                        || (line.isReversed() && differing.contains(line))
+                        || mayReturnAPart(line, job, lines, notes))
+            .toList();
+    List<Fact> outcomes =
+        lines.stream()
+            .map(line -> undecided.contains(line) ? returnNote(line) : fact(line))
+            .toList();
+    List<Fact> facts = new ArrayList<>(OperationLimit.admitted(job, outcomes));
+    boolean exceedsLimit = facts.size() < outcomes.size();
+    if (!exceedsLimit) {
+      facts.addAll(notes);
+    }
+    return new JobLines(lines, expected, facts, isListedTwice, exceedsLimit, differing, undecided);
   }
 
-  /** Providers show the same payment as a debit or as a credit, so the sign says nothing. */
+  /**
+   * Whether a reversal's amount may not be what its operation has paid. Booked amounts are not
+   * stored, so of an earlier report only its notes are known.
+   */
+  private static boolean mayReturnAPart(
+      SettlementLine line, Job job, List<SettlementLine> lines, List<Fact> notes) {
+    if (!line.isReversed() || line.amount().isEmpty()) {
+      return false;
+    }
+    return lines.stream()
+            .filter(paid -> isApplied(paid) && paid.reference().equals(line.reference()))
+            .anyMatch(paid -> differs(paid.amount(), line.amount().orElseThrow()))
+        || Stream.concat(job.facts().outcomes().stream(), notes.stream())
+            .anyMatch(
+                fact ->
+                    isNote(fact, Mismatch.AMOUNT.about(line.reference()))
+                        || isNote(fact, Mismatch.LISTED_TWICE.about(line.reference())));
+  }
+
+  private static boolean isNote(Fact fact, Fact note) {
+    return fact.is(note.kind())
+        && Objects.equals(fact.code(), note.code())
+        && Objects.equals(fact.reference(), note.reference());
+  }
+
+  private static Fact returnNote(SettlementLine line) {
+    return Mismatch.RETURNED_AMOUNT.about(line.reference());
+  }
+
+  /** The direction is part of a line's status, so the sign says nothing more. */
   private static boolean differs(Optional<Amount> reported, Amount expected) {
     return reported.isPresent()
         && (!reported.get().currency().equals(expected.currency())
@@ -68,7 +115,7 @@ record JobLines(
   }
 
   static boolean isApplied(SettlementLine line) {
-    return !line.isPending() && line.rejectionCode().isEmpty();
+    return !line.isPending() && !line.isOpposite() && line.rejectionCode().isEmpty();
   }
 
   /** Whether a line's amount counts. That of a rejection is often zero. */
@@ -91,8 +138,21 @@ record JobLines(
         .toList();
   }
 
-  static Fact fact(SettlementLine line) {
-    if (line.isPending()) {
+  /**
+   * Returns the fact of a line without a job. Its amount has not been compared, so a reversal that
+   * has one is kept as a rejection, which only disputes a success.
+   */
+  static Fact unmatchedFact(SettlementLine line) {
+    return fact(
+        line.isReversed() && line.amount().isPresent()
+            ? SettlementLine.rejected(line.rejectionCode().orElseThrow(), line.reference())
+            : line);
+  }
+
+  private static Fact fact(SettlementLine line) {
+    if (line.isOpposite()) {
+      return returnNote(line);
+    } else if (line.isPending()) {
       return Fact.reported(Fact.Kind.ACCEPTED, Fact.Source.SETTLEMENT).about(line.reference());
     }
     Evidence<Object> evidence =
