@@ -32,7 +32,7 @@ class UnknownOperationTest {
   @AutoClose private final Shop shop = new Shop();
 
   @ParameterizedTest
-  @ValueSource(strings = {"webhook", "report", "operator"})
+  @ValueSource(strings = {"webhook", "report"})
   void returnUnderItsOwnId_isAConflict_untilTheJobIsCorrected(String source) {
     shop.attempt(ORDER);
 
@@ -40,17 +40,18 @@ class UnknownOperationTest {
       case "webhook" ->
           assertThat(report(key(), "RET1", Outcome.reversed("AC04")))
               .isEqualTo(OutcomeStatus.CONFLICT);
-      case "report" ->
+      default ->
           assertThat(
                   shop.reconcileLine(SettlementLine.reversed("AC04", "RET1").providerKey(key()))
                       .contradicted())
               .hasSize(1);
-      default -> shop.correct(shop.byId(ORDER), Outcome.reversed("AC04", "RET1"));
     }
 
     assertThat(shop.conflicts(ORDER)).containsExactly(REJECTED_EFFECT);
     assertThat(shop.store.operator().conflicts().get(0).reference()).contains("RET1");
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
+    assertThat(shop.correct(shop.byId(ORDER), Outcome.reversed("AC04", "RET1")).refused())
+        .containsOnlyKeys(Problem.REFERENCE_NOT_PAID);
 
     shop.correct(shop.byId(ORDER), Outcome.reversed("AC04", shop.bank.first(ORDER).reference));
     assertThat(shop.effect(ORDER)).isEqualTo(Effect.NO);

@@ -54,9 +54,9 @@ final class NextSteps {
       return work.needsAttention() || work.isPurged() ? NextStep.RESOLVE : NextStep.RELEASE;
     } else if (work.hasFailingCall()) {
       return NextStep.FIX_CALLBACK;
-    } else if (work.isPurged() || work.state() == WorkState.SUCCEEDED) {
-      return null;
-    } else if (work.effect() == Effect.YES) {
+    } else if (work.isPurged()
+        || work.state() == WorkState.SUCCEEDED
+        || work.effect() == Effect.YES) {
       return operator.conflicts(work).isEmpty() ? null : NextStep.REVIEW_CONFLICT;
     } else if (work.state() == WorkState.CANCELED || work.cancelRequestedAt().isPresent()) {
       return null;

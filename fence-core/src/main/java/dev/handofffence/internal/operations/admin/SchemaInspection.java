@@ -91,7 +91,9 @@ record SchemaInspection(
         .forEach(view -> details.add(view + ": security_invoker is off"));
     // A version mismatch takes precedence, because it explains missing objects.
     Optional<Problem> problem = StoreCheck.schemaProblem(store);
-    if (problem.isEmpty() && !details.isEmpty()) {
+    if (problem.equals(Optional.of(Problem.SCHEMA_TOO_OLD))) {
+      details.clear(); // the migrations add what is missing
+    } else if (problem.isEmpty() && !details.isEmpty()) {
       problem = Optional.of(Problem.SCHEMA_INCONSISTENT);
     }
     return new SchemaInspection(Optional.of(store), problem, details, false);
