@@ -86,16 +86,20 @@ class FailoverRecoveryTest {
 
   @Tag("slow")
   @Test
-  void cancellationBeforeAWorkerConnects_finishesOnlyJobsThatCouldNotHaveRun() {
+  void cancellation_finishesOnlyAFutureJob_andOnlyAfterTheAcknowledgment() {
     merchant.enqueue("due");
     merchant.enqueue("scheduled", Duration.ofDays(2));
+    merchant.enqueue("later", Duration.ofDays(2));
     failOver();
     assertThat(merchant.diagnoses()).contains("No worker has connected");
     merchant.cancel("due");
     merchant.cancel("scheduled");
+    operator.failovers().acknowledge(1, AUDIT);
+    merchant.cancel("later");
 
     assertThat(merchant.states("due")).containsOnly(SUSPENDED);
-    assertThat(merchant.states("scheduled")).containsOnly(CANCELED);
+    assertThat(merchant.states("scheduled")).containsOnly(SUSPENDED);
+    assertThat(merchant.states("later")).containsOnly(CANCELED);
   }
 
   @Test
