@@ -40,6 +40,7 @@ class ReadersAgreeTest {
 
     assertThat(shop.resolve(shop.byId(ORDER), Evidence.ruledOut()).refused()).isNotEmpty();
     assertThat(shop.cancelAsOperator(WorkFilter.all().effect(UNKNOWN)).changed()).isZero();
+    shop.acknowledgeFailover();
     assertThat(shop.cancel(ORDER).effect()).isEqualTo(NO);
   }
 
