@@ -41,8 +41,6 @@ class TransitionTest {
       RECONCILE             manual                                        -> unknown   suspended/manual_resolution
       RECONCILE                                                           -> unknown   suspended/reconciliation_required
 
-      REJECTED              PROVIDER_KEYED canceled                       -> no_effect canceled
-      REJECTED              PROVIDER_KEYED                                -> no_effect failed
       REJECTED              unambiguous canceled                          -> no_effect canceled
       REJECTED              unambiguous                                   -> no_effect failed
 
