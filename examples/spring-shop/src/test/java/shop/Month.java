@@ -220,12 +220,10 @@ final class Month implements AutoCloseable {
 
   private static RetentionPolicy documentedRetention() throws IOException {
     Matcher days =
-        Pattern.compile(
-                "RetentionPolicy.of\\(Duration.ofDays\\((\\d+)\\), Duration.ofDays\\((\\d+)")
+        Pattern.compile("RetentionPolicy.of\\(Duration.ofDays\\((\\d+)\\)\\)")
             .matcher(Files.readString(Path.of("../../docs/operations/setup.md")));
     assertThat(days.find()).isTrue();
-    return RetentionPolicy.of(
-        ofDays(Long.parseLong(days.group(1))), ofDays(Long.parseLong(days.group(2))));
+    return RetentionPolicy.of(ofDays(Long.parseLong(days.group(1))));
   }
 
   /** Follows "Provider outages". The providers queue nothing, and their searches have caught up. */
