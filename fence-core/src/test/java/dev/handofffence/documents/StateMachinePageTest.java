@@ -11,11 +11,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks that docs/concepts.md lists exactly the states and suspend reasons of the API. */
+/** Checks that Concepts has exactly the states of the API, and the runbook its suspend reasons. */
 class StateMachinePageTest {
 
   private static final Pattern TRANSITION = Pattern.compile("(\\w+|\\[\\*]) --> (\\w+|\\[\\*])");
-  private static final Pattern REASON = Pattern.compile("^\\| `(\\w+)` \\| ", Pattern.MULTILINE);
+  private static final Pattern REASON = Pattern.compile("`(\\w+)`");
 
   private final String page = Page.of(Page.REPOSITORY.resolve("docs/concepts.md")).text();
 
@@ -28,9 +28,19 @@ class StateMachinePageTest {
 
   @Test
   void reasonTable_listsEverySuspendReason() {
-    String table = page.substring(page.indexOf("| Reason |"));
+    String runbook = Page.of(Page.REPOSITORY.resolve("docs/operations/runbook.md")).text();
+    Stream<String> firstColumn =
+        runbook
+            .substring(runbook.indexOf("| Reason |"))
+            .lines()
+            .takeWhile(line -> line.startsWith("|"))
+            .map(row -> row.substring(0, row.indexOf('|', 1)));
 
-    assertThat(REASON.matcher(table).results().map(r -> r.group(1)).collect(toSet()))
+    assertThat(
+            firstColumn
+                .flatMap(cell -> REASON.matcher(cell).results())
+                .map(reason -> reason.group(1))
+                .collect(toSet()))
         .isEqualTo(names(SuspendReason.values()));
   }
 
