@@ -28,7 +28,9 @@ record BookedApplication(
     /** Without references, there are no webhooks, pending exits or settlement reports. */
     NONE,
     /** Webhooks name their payment, but some or all other successes do not. */
-    MIXED
+    MIXED,
+    /** The provider accepts every request without an ID, which only its later reports have. */
+    LATER
   }
 
   /** Which events the application receives. */
@@ -51,12 +53,13 @@ record BookedApplication(
         time.pick("world", Webhooks.ALL, Webhooks.ALL, Webhooks.FAILURES, Webhooks.NONE);
     Webhooks webhooks = hasReferences ? subscribed : Webhooks.NONE;
     boolean reconciles = time.chance("world", 0.7) && !safety.equals("manual");
-    double pendingShare = time.pick("world", 0.0, 0.0, 0.5, 1.0);
+    double usualShare = time.pick("world", 0.0, 0.0, 0.5, 1.0);
+    double pendingShare = naming == Naming.LATER ? 1 : usualShare;
     boolean learnsOutcomes = hasReferences && (reconciles || webhooks == Webhooks.ALL);
     double unnamedIfMixed = time.pick("world", 1.0, 1.0, 0.3);
     double unnamedShare =
         switch (naming) {
-          case ALL, SUCCESSES -> 0;
+          case ALL, SUCCESSES, LATER -> 0;
           case MIXED -> unnamedIfMixed;
           case NONE -> 1;
         };

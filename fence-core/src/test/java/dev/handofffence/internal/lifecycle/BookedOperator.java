@@ -58,7 +58,7 @@ final class BookedOperator {
     }
     if (effect() == Effect.UNKNOWN) {
       boolean expectsWebhook =
-          !history.scenario.answer("open").equals("none")
+          history.scenario.job().ledger().awaitsOutcome()
               && books.payments.stream()
                   .anyMatch(each -> each.changedAt() > history.time.now() - 4 * DAY);
       if (books.isDecided() && !expectsWebhook) {

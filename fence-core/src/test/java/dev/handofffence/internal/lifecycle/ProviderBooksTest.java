@@ -60,8 +60,9 @@ class ProviderBooksTest {
     assertThat(wrong).as("jobs that had a false NO, or stayed unknown").isEmpty();
     assertThat(falseYes).as("jobs with a false YES").hasSizeLessThanOrEqualTo(MAX_FALSE_YES);
     // A ledger that always said "unknown" would pass the checks above.
-    // A return needs a person if its success has no reference, so mixed naming needs more.
-    int percent = naming == Naming.MIXED ? 38 : 30;
+    // A return needs a person if its success has no reference, so mixed naming needs more. So
+    // does a decline after a fault, if the request was accepted without an ID.
+    int percent = naming == Naming.MIXED || naming == Naming.LATER ? 38 : 30;
     assertThat(decidedByAPerson)
         .as("jobs that needed a person")
         .isLessThan(HISTORIES * percent / 100);

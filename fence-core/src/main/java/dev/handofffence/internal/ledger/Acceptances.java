@@ -1,0 +1,100 @@
+package dev.handofffence.internal.ledger;
+
+import static dev.handofffence.internal.ledger.Lists.any;
+import static dev.handofffence.internal.ledger.Lists.only;
+
+import dev.handofffence.internal.ledger.Fact.Kind;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rules for a provider that accepts a request, and names its operation only later, as a bank
+ * does with a file of transfers. Such an attempt is stored as ambiguous, with an {@linkplain
+ * Fact#acceptanceOf acceptance}. Once it is clear which operation is its own, it counts as if the
+ * provider had answered it with that one. Until then, it is an open request.
+ */
+final class Acceptances {
+  private final List<Permit> senders;
+  private final List<Fact> reports;
+
+  /** The operation of each accepted attempt by its generation, or null while that is not clear. */
+  private final Map<Integer, @Nullable String> names = new TreeMap<>();
+
+  Acceptances(List<Permit> permits, List<Fact> reports, List<Fact> acceptances) {
+    this.senders = only(permits, Permit::wasAbleToSend);
+    this.reports = reports;
+    acceptances.forEach(each -> names.put(each.generation(), null));
+    for (int attempt : List.copyOf(names.keySet())) {
+      names.put(attempt, nameOf(attempt).orElse(null));
+    }
+  }
+
+  boolean includes(int generation) {
+    return names.containsKey(generation);
+  }
+
+  /** Returns what a stored report means. Only that of an accepted attempt changes. */
+  Fact complete(Fact report) {
+    return report.source() == Fact.Source.WORKER && includes(report.generation())
+        ? report.accepted(names.get(report.generation()))
+        : report;
+  }
+
+  /**
+   * Returns the operation of an accepted attempt. An earlier request without a name can be the
+   * origin of any operation. If an upload has timed out, and the bank accepts the next one, the
+   * decline of payment A may be about the first. The attempt then gets no name.
+   *
+   * <p>If the earlier call was refused, it has left at most a declined operation behind. One that
+   * is pending or was paid must then be this attempt's. Such an operation is preferred in any case,
+   * so that a stray decline beside it cannot end the job.
+   */
+  private Optional<String> nameOf(int attempt) {
+    List<Fact> unnamed =
+        only(reports, each -> isEarlierCall(each, attempt) && complete(each).reference() == null);
+    if (any(unnamed, each -> each.isRequest() && !each.isRejection())) {
+      return Optional.empty();
+    }
+    Map<String, List<Fact>> candidates = new LinkedHashMap<>();
+    for (Fact report : reports) {
+      String name = report.reference();
+      if (name != null && !names.containsValue(name)) {
+        candidates.merge(name, List.of(report), Lists::concat);
+      }
+    }
+    candidates.values().removeIf(about -> !appearedWith(attempt, about));
+    return candidates.entrySet().stream()
+        .filter(operation -> any(operation.getValue(), each -> !each.isRejection()))
+        .map(Map.Entry::getKey)
+        .findFirst()
+        .or(() -> candidates.keySet().stream().filter(name -> unnamed.isEmpty()).findFirst());
+  }
+
+  private boolean isEarlierCall(Fact report, int attempt) {
+    boolean isCall =
+        report.isRequest()
+            || (report.is(Kind.NOT_SENT)
+                && any(senders, each -> each.generation() == report.generation()));
+    return isCall && (report.generation() < attempt || report.source() == Fact.Source.LOST_ATTEMPT);
+  }
+
+  /**
+   * Whether an operation's first outcome arrived while the attempt was the last that could have
+   * sent. A copy of last week's decline is not about the retry. An operation without an outcome
+   * keeps the job from sending, so it can only be that of the last attempt.
+   */
+  private boolean appearedWith(int attempt, List<Fact> about) {
+    int first =
+        only(about, Fact::isVerdict).stream()
+            .mapToInt(Fact::generation)
+            .min()
+            .orElse(Integer.MAX_VALUE);
+    return first >= attempt
+        && !any(about, Fact::isOfAttempt)
+        && !any(senders, each -> each.generation() > attempt && each.generation() <= first);
+  }
+}
