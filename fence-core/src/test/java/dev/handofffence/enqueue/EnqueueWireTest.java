@@ -3,6 +3,7 @@ package dev.handofffence.enqueue;
 import static dev.handofffence.fixture.EnqueueFixture.request;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.Amount;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.EnqueueFixture;
@@ -100,6 +101,24 @@ class EnqueueWireTest {
     assertThat(roundTripsOf(() -> queue.enqueueAndCommit(request("k1", "one"))))
         .isEqualTo(connectRoundTrips + 1);
     assertThat(database.queryValue("SELECT count(*) FROM durable.work")).isEqualTo("2");
+  }
+
+  @Test
+  void amountAndLabels_needNoFurtherStatement() throws Exception {
+    var priced = EnqueueFixture.SEND.amount(payload -> Amount.ofMinorUnits(100, "EUR"));
+    var labeled = priced.request("priced", "payload").label("customer", "alice");
+    try (Connection caller = runtime().getConnection()) {
+      caller.setAutoCommit(false);
+      WorkQueue queue = fixture.queue().in(caller);
+      queue.enqueue(request("warm", "payload"));
+
+      long plain = proxy.count(() -> queue.enqueue(request("plain", "payload"))).executes();
+
+      assertThat(proxy.count(() -> queue.enqueue(labeled)).executes()).isEqualTo(plain);
+      assertThat(queue.enqueue(labeled).isDuplicate()).isTrue();
+      caller.commit();
+    }
+    assertThat(database.queryValue("SELECT count(*) FROM durable.label")).isEqualTo("2");
   }
 
   @Test
