@@ -31,8 +31,10 @@ record DefaultSettlementFormat(
     Map<Column, String> names,
     Map<String, Status> statuses,
     boolean isAllApplied,
+    boolean trustsStatuses,
     Optional<AmountNotation> amounts,
     Optional<Character> paymentSign,
+    Optional<String> paymentDirection,
     Optional<String> currency,
     Charset encoding)
     implements SettlementFormat {
@@ -42,6 +44,8 @@ record DefaultSettlementFormat(
           Map.of(),
           Map.of(),
           false,
+          false,
+          Optional.empty(),
           Optional.empty(),
           Optional.empty(),
           Optional.empty(),
@@ -75,7 +79,15 @@ record DefaultSettlementFormat(
     changed.putAll(names);
     changed.put(column, name);
     return new DefaultSettlementFormat(
-        changed, statuses, isAllApplied, amounts, paymentSign, currency, encoding);
+        changed,
+        statuses,
+        isAllApplied,
+        trustsStatuses,
+        amounts,
+        paymentSign,
+        paymentDirection,
+        currency,
+        encoding);
   }
 
   @Override
@@ -86,13 +98,43 @@ record DefaultSettlementFormat(
       throw invalid("the status \"%s\" already means %s".formatted(value, defaultName(known)));
     }
     return new DefaultSettlementFormat(
-        names, changed, isAllApplied, amounts, paymentSign, currency, encoding);
+        names,
+        changed,
+        isAllApplied,
+        trustsStatuses,
+        amounts,
+        paymentSign,
+        paymentDirection,
+        currency,
+        encoding);
   }
 
   @Override
   public SettlementFormat allApplied() {
     return new DefaultSettlementFormat(
-        names, statuses, true, amounts, paymentSign, currency, encoding);
+        names,
+        statuses,
+        true,
+        trustsStatuses,
+        amounts,
+        paymentSign,
+        paymentDirection,
+        currency,
+        encoding);
+  }
+
+  @Override
+  public SettlementFormat trustStatuses() {
+    return new DefaultSettlementFormat(
+        names,
+        statuses,
+        isAllApplied,
+        true,
+        amounts,
+        paymentSign,
+        paymentDirection,
+        currency,
+        encoding);
   }
 
   @Override
@@ -111,7 +153,15 @@ record DefaultSettlementFormat(
   private SettlementFormat reading(AmountNotation notation) {
     Optional<AmountNotation> only = Optional.of(once("notation of amounts", amounts, notation));
     return new DefaultSettlementFormat(
-        names, statuses, isAllApplied, only, paymentSign, currency, encoding);
+        names,
+        statuses,
+        isAllApplied,
+        trustsStatuses,
+        only,
+        paymentSign,
+        paymentDirection,
+        currency,
+        encoding);
   }
 
   @Override
@@ -121,26 +171,71 @@ record DefaultSettlementFormat(
     }
     Optional<Character> only = Optional.of(once("sign of payments", paymentSign, sign));
     return new DefaultSettlementFormat(
-        names, statuses, isAllApplied, amounts, only, currency, encoding);
+        names,
+        statuses,
+        isAllApplied,
+        trustsStatuses,
+        amounts,
+        only,
+        paymentDirection,
+        currency,
+        encoding);
+  }
+
+  @Override
+  public SettlementFormat paymentDirection(String value) {
+    if (value.isBlank()) {
+      throw invalid("the direction of payments must not be empty");
+    }
+    Optional<String> only =
+        Optional.of(once("direction of payments", paymentDirection, value.strip()));
+    return new DefaultSettlementFormat(
+        names,
+        statuses,
+        isAllApplied,
+        trustsStatuses,
+        amounts,
+        paymentSign,
+        only,
+        currency,
+        encoding);
   }
 
   @Override
   public SettlementFormat currency(String code) {
     String known = Amount.of(BigDecimal.ZERO, code).currency().getCurrencyCode();
     return new DefaultSettlementFormat(
-        names, statuses, isAllApplied, amounts, paymentSign, Optional.of(known), encoding);
+        names,
+        statuses,
+        isAllApplied,
+        trustsStatuses,
+        amounts,
+        paymentSign,
+        paymentDirection,
+        Optional.of(known),
+        encoding);
   }
 
   @Override
   public SettlementFormat encoding(Charset charset) {
     Objects.requireNonNull(charset, "charset");
     return new DefaultSettlementFormat(
-        names, statuses, isAllApplied, amounts, paymentSign, currency, charset);
+        names,
+        statuses,
+        isAllApplied,
+        trustsStatuses,
+        amounts,
+        paymentSign,
+        paymentDirection,
+        currency,
+        charset);
   }
 
   @Override
   public SettlementFile read(InputStream bytes) throws IOException {
-    if (amounts.isEmpty()
+    if (names.containsKey(Column.DIRECTION) && paymentDirection.isEmpty()) {
+      throw invalid("to read the direction, give that of the jobs' payments (--payment-direction)");
+    } else if (amounts.isEmpty()
         && (names.containsKey(Column.AMOUNT)
             || names.containsKey(Column.CURRENCY)
             || names.containsKey(Column.OPPOSITE_AMOUNT)

@@ -27,7 +27,9 @@ final class ReportColumns {
     for (Column column : Column.values()) {
       boolean isAboutAmounts =
           column == Column.AMOUNT || column == Column.OPPOSITE_AMOUNT || column == Column.CURRENCY;
-      if (!isAboutAmounts || format.amounts().isPresent()) {
+      if (column == Column.DIRECTION
+          ? format.paymentDirection().isPresent()
+          : !isAboutAmounts || format.amounts().isPresent()) {
         positions.put(column, find(column));
       }
     }
@@ -35,6 +37,8 @@ final class ReportColumns {
       throw malformed(header, "it has a status column, so map its values instead of --all-applied");
     } else if (!has(Column.STATUS) && !format.statuses().isEmpty()) {
       throw malformed(header, "it has no status column. Name it with --column status=NAME");
+    } else if (format.paymentDirection().isPresent() && !has(Column.DIRECTION)) {
+      throw malformed(header, "it has no direction column. Name it with --column direction=NAME");
     } else if (format.amounts().isPresent() && !has(Column.AMOUNT)) {
       throw malformed(header, "it has no amount column. Name it with --column amount=NAME");
     } else if (format.amounts().isPresent()
@@ -78,9 +82,7 @@ final class ReportColumns {
       return;
     }
     for (int i = 0; i < row.cells().size(); i++) {
-      Integer position = i;
-      if (!row.cells().get(i).isEmpty()
-          && positions.values().stream().noneMatch(each -> each.contains(position))) {
+      if (!row.cells().get(i).isEmpty() && !isMapped(i)) {
         throw malformed(
             row,
             "it has other columns, such as number %d, but no status. Name the status column with --column status=NAME, or pass --all-applied if the file lists only applied payments"
@@ -95,6 +97,10 @@ final class ReportColumns {
     return named.get(named.size() - 1) + 1;
   }
 
+  boolean isMapped(int position) {
+    return positions.values().stream().anyMatch(each -> each.contains(position));
+  }
+
   boolean has(Column column) {
     return !at(column).isEmpty();
   }
@@ -104,9 +110,14 @@ final class ReportColumns {
   }
 
   /** Returns a row's cell, which is empty if the file or the row lacks the column. */
-  String cell(Row row, Column column) {
+  String uncheckedCell(Row row, Column column) {
     int position = has(column) ? at(column).get(0) : Integer.MAX_VALUE;
-    String cell = position < row.cells().size() ? row.cells().get(position) : "";
+    return position < row.cells().size() ? row.cells().get(position) : "";
+  }
+
+  /** Like {@link #uncheckedCell}, but refuses text in another encoding. */
+  String cell(Row row, Column column) {
+    String cell = uncheckedCell(row, column);
     if (cell.indexOf(REPLACEMENT_CHARACTER) >= 0) {
       throw malformed(
           row,

@@ -10,6 +10,7 @@ import dev.handofffence.operator.CsvRows.Row;
 import dev.handofffence.operator.SettlementFormat.Column;
 import dev.handofffence.operator.SettlementFormat.Status;
 import java.math.BigDecimal;
+import java.util.ArrayList;
 import java.util.Currency;
 import java.util.HashMap;
 import java.util.List;
@@ -17,10 +18,10 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** Converts the rows of a provider's export to settlement lines. */
 final class ReportLines implements SettlementFile {
@@ -41,9 +42,12 @@ final class ReportLines implements SettlementFile {
 
   private static final Pattern KEY_QUOTES = Pattern.compile("[\"'={}]");
 
+  private static final int KEY_DIGITS = 32;
+
   private final DefaultSettlementFormat format;
   private final CsvRows rows;
   private final ReportColumns columns;
+  private final UnmappedColumns otherColumns;
   private final Map<String, Status> meanings = new HashMap<>();
   private final Map<String, Long> unmapped = new TreeMap<>();
   private long ignored;
@@ -56,6 +60,7 @@ final class ReportLines implements SettlementFile {
     this.format = format;
     this.rows = rows;
     this.columns = new ReportColumns(format, rows.header());
+    this.otherColumns = new UnmappedColumns(format, columns, rows.header());
     for (Status status :
         List.of(Status.APPLIED, Status.PENDING, Status.REJECTED, Status.REVERSED)) {
       meanings.put(normalize(status.name()), status);
@@ -69,9 +74,7 @@ final class ReportLines implements SettlementFile {
       throw new IllegalStateException("The lines of a settlement file can be consumed only once");
     }
     isConsumed = true;
-    return Stream.generate(() -> Optional.ofNullable(next()))
-        .takeWhile(Optional::isPresent)
-        .map(Optional::orElseThrow);
+    return Stream.generate(this::next).takeWhile(lines -> !lines.isEmpty()).flatMap(List::stream);
   }
 
   @Override
@@ -79,7 +82,8 @@ final class ReportLines implements SettlementFile {
     return ignored;
   }
 
-  private @Nullable SettlementLine next() {
+  /** Returns the lines of the next row that has any, or none at the end of the file. */
+  private List<SettlementLine> next() {
     for (Row row = rows.next(); row != null && unmapped.size() <= MAX_UNMAPPED; row = rows.next()) {
       // A spreadsheet saves a cleared row as separators, and joined files repeat their header.
       if (row.cells().stream().allMatch(String::isEmpty)
@@ -90,19 +94,50 @@ final class ReportLines implements SettlementFile {
       Status status = meanings.get(normalize(value));
       if (status == Status.IGNORE) {
         ignored++;
+        List<SettlementLine> lines = ignoredLines(row);
+        if (!lines.isEmpty()) {
+          return lines;
+        }
         continue;
       } else if (status != null || row.cells().size() > 1) {
         requireWidth(row);
       }
       if (status != null) {
-        return line(row, status, value);
+        return List.of(line(row, status, value));
       }
       unmapped.merge(value.substring(0, Math.min(value.length(), 50)), 1L, Long::sum);
     }
     if (!unmapped.isEmpty()) {
       throw unmappedStatuses();
     }
-    return null;
+    otherColumns.finish();
+    return List.of();
+  }
+
+  /**
+   * Returns a line for the reference of an ignored row, and for each key in it. The row's layout is
+   * not checked, so a key counts in any cell.
+   */
+  private List<SettlementLine> ignoredLines(Row row) {
+    List<SettlementLine> lines = new ArrayList<>(2);
+    String reference = columns.uncheckedCell(row, Column.REFERENCE);
+    if (!reference.isEmpty()
+        && reference.length() <= 255
+        && reference.chars().noneMatch(Character::isISOControl)) {
+      lines.add(SettlementLine.ignored(reference));
+    }
+    for (String cell : row.cells()) {
+      key(cell)
+          .ifPresent(key -> lines.add(SettlementLine.ignored(key.toString()).providerKey(key)));
+    }
+    return lines;
+  }
+
+  /** Unlike a reference, a key has a fixed form, so it is recognized within quotes too. */
+  private static Optional<UUID> key(String cell) {
+    return cell.length() < KEY_DIGITS
+        ? Optional.empty()
+        : WorkFilter.parseId(KEY_QUOTES.matcher(cell).replaceAll(""));
   }
 
   /** A stray separator moves the cells after it into other columns, even if the last is empty. */
@@ -140,7 +175,21 @@ final class ReportLines implements SettlementFile {
     String lineId = id(row, Column.LINE_ID);
     Optional<Amount> own = amount(row, Column.AMOUNT);
     Optional<Amount> booked = booked(row, own);
-    boolean isOpposite = !hasFailed && isOpposite(row, status, own, booked);
+    if (booked.isEmpty()
+        && columns.has(Column.AMOUNT)
+        && (status == Status.APPLIED || status == Status.REVERSED)) {
+      throw malformed(
+          row,
+          "it is %s, but has no amount. If debits and credits have their own columns, name the other with --column opposite_amount=NAME"
+              .formatted(DefaultSettlementFormat.defaultName(status)));
+    }
+    boolean isOpposite =
+        !hasFailed && (hasOtherDirection(row) || (booked.isPresent() && hasOtherSign(row, own)));
+    if (status == Status.REVERSED) {
+      otherColumns.addReversal(row);
+    } else if (!hasFailed && !isOpposite) {
+      otherColumns.addPayment(row);
+    }
     SettlementLine line =
         checked(
             row,
@@ -155,9 +204,8 @@ final class ReportLines implements SettlementFile {
                       case REJECTED -> SettlementLine.rejected(reason, reference);
                       case IGNORE -> throw new IllegalArgumentException();
                     });
-    // Unlike a reference, a key has a fixed form, so it is recognized within quotes too.
-    String key = KEY_QUOTES.matcher(columns.cell(row, Column.PROVIDER_KEY)).replaceAll("");
-    SettlementLine keyed = WorkFilter.parseId(key).map(line::providerKey).orElse(line);
+    SettlementLine keyed =
+        key(columns.cell(row, Column.PROVIDER_KEY)).map(line::providerKey).orElse(line);
     SettlementLine named =
         lineId.isEmpty()
             ? keyed
@@ -192,23 +240,25 @@ final class ReportLines implements SettlementFile {
     return own.isEmpty() || signum(opposite) != 0 ? opposite : own;
   }
 
+  private boolean hasOtherDirection(Row row) {
+    if (format.paymentDirection().isEmpty()) {
+      return false;
+    }
+    String direction = columns.cell(row, Column.DIRECTION);
+    if (direction.isEmpty()) {
+      throw malformed(row, "its direction is empty, so it may be a payment or a return");
+    }
+    return !direction.equalsIgnoreCase(format.paymentDirection().get());
+  }
+
   /**
-   * Whether an applied or pending line is no payment. A statement calls a credit "booked" too, and
-   * a return carries the key of its payment.
+   * Whether an applied or pending line with an amount is no payment. A statement calls a credit
+   * "booked" too, and a return carries the key of its payment.
    *
    * @param own the amount in the column of the payments
-   * @param booked the amount in either column
    */
-  private boolean isOpposite(
-      Row row, Status status, Optional<Amount> own, Optional<Amount> booked) {
-    if (booked.isEmpty()) {
-      if (status == Status.APPLIED && columns.has(Column.AMOUNT)) {
-        throw malformed(
-            row,
-            "it is applied, but has no amount. If debits and credits have their own columns, name the other with --column opposite_amount=NAME");
-      }
-      return false;
-    } else if (format.paymentSign().isEmpty()
+  private boolean hasOtherSign(Row row, Optional<Amount> own) {
+    if (format.paymentSign().isEmpty()
         && (signum(own) < 0 || PLUS_SIGN.matcher(columns.cell(row, Column.AMOUNT)).find())) {
       throw malformed(
           row,

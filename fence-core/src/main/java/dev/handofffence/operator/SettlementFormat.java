@@ -16,15 +16,16 @@ import java.nio.charset.Charset;
  *     SettlementFormat.csv()
  *         .column(Column.REFERENCE, "Bank reference")
  *         .column(Column.PROVIDER_KEY, "End-to-end ID")
+ *         .column(Column.STATUS, "Info")
  *         .status("Booked", Status.APPLIED)
  *         .decimalMark(',')
  *         .paymentSign('-');
  * }</pre>
  *
  * <p>The separator can be a comma, a semicolon, a tab or a vertical bar. The header is the first
- * line that has the reference and all named columns. Lines above it, empty lines and other columns
- * are skipped. Column names and statuses are compared without letter case, spaces, hyphens and
- * underscores.
+ * line that has the reference and all named columns. Lines above it and empty lines are skipped. So
+ * are other columns, unless they {@linkplain #trustStatuses may change a line's meaning}. Column
+ * names and statuses are compared without letter case, spaces, hyphens and underscores.
  */
 public sealed interface SettlementFormat permits DefaultSettlementFormat {
 
@@ -40,7 +41,7 @@ public sealed interface SettlementFormat permits DefaultSettlementFormat {
     CODE,
     /**
      * The {@linkplain SettlementLine#amount(dev.handofffence.Amount) amount} of a payment. An
-     * applied line must have one.
+     * applied or reversed line must have one.
      */
     AMOUNT,
     /**
@@ -48,6 +49,8 @@ public sealed interface SettlementFormat permits DefaultSettlementFormat {
      * #AMOUNT}. An applied or pending line with an amount here is {@link SettlementLine#opposite}.
      */
     OPPOSITE_AMOUNT,
+    /** Whether the line is a debit or a credit. See {@link SettlementFormat#paymentDirection}. */
+    DIRECTION,
     /** The ISO 4217 code of the amount's currency. */
     CURRENCY,
     /** The provider's {@linkplain SettlementLine#lineId(String) ID of the line} itself. */
@@ -64,7 +67,7 @@ public sealed interface SettlementFormat permits DefaultSettlementFormat {
     REJECTED,
     /** The line is {@link SettlementLine#reversed}. */
     REVERSED,
-    /** The line is only counted. This meaning must always be given. */
+    /** The line is {@link SettlementLine#ignored}. This meaning must always be given. */
     IGNORE
   }
 
@@ -105,6 +108,23 @@ public sealed interface SettlementFormat permits DefaultSettlementFormat {
   SettlementFormat allApplied();
 
   /**
+   * States that no unmapped column shows a credit or a partial return. Without this statement, a
+   * file is refused if such a column evidently may:
+   *
+   * <ul>
+   *   <li>It has only marks such as D and C, Debit and Credit or S and H, and marks an applied or
+   *       pending line as a credit.
+   *   <li>It is the second of two columns such as Debit and Credit, and has such a line's amount.
+   *   <li>Amounts are not read, and its numbers in those lines have both signs, or a plus.
+   *   <li>Amounts are not read, and it has an amount in a reversed line.
+   * </ul>
+   *
+   * @return a copy with this statement
+   */
+  @CheckReturnValue
+  SettlementFormat trustStatuses();
+
+  /**
    * Reads the amounts in major units, such as euros. They may have a sign, thousands separators and
    * the currency's code or symbol.
    *
@@ -138,6 +158,19 @@ public sealed interface SettlementFormat permits DefaultSettlementFormat {
    */
   @CheckReturnValue
   SettlementFormat paymentSign(char sign);
+
+  /**
+   * Says which value the jobs' payments have in the {@linkplain Column#DIRECTION direction column}.
+   * An applied or pending line with another value is {@link SettlementLine#opposite}, and one
+   * without a value is refused.
+   *
+   * @param value such as {@code D}; letter case makes no difference
+   * @return a copy that reads the direction
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the value is empty, or the format
+   *     already has another one
+   */
+  @CheckReturnValue
+  SettlementFormat paymentDirection(String value);
 
   /**
    * Sets the currency of all amounts, for a file without a currency column.

@@ -12,7 +12,7 @@ import java.util.UUID;
  * their content.
  */
 public interface SettlementResult {
-  /** {@return the number of lines in the report} */
+  /** {@return the number of lines in the report, without ignored ones} */
   long lines();
 
   /** {@return the number of jobs whose effect was unknown, and is now known} */

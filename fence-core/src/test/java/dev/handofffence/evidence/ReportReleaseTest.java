@@ -5,10 +5,12 @@ import static dev.handofffence.WorkState.FAILED;
 import static dev.handofffence.WorkState.PENDING;
 import static dev.handofffence.WorkState.SUCCEEDED;
 import static dev.handofffence.WorkState.SUSPENDED;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import dev.handofffence.Amount;
 import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
 import dev.handofffence.FenceException;
@@ -25,10 +27,13 @@ import dev.handofffence.operator.RecoveryTask;
 import dev.handofffence.operator.RecoveryTask.Kind;
 import dev.handofffence.operator.Settlement;
 import dev.handofffence.operator.SettlementAdmin;
+import dev.handofffence.operator.SettlementFormat;
 import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.SettlementResult;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -40,6 +45,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests {@link SettlementAdmin#release}. */
 class ReportReleaseTest {
@@ -106,6 +112,70 @@ class ReportReleaseTest {
     assertThat(release(apply(credit, line("paid"))).changed()).isOne();
     shop.runLater();
     assertThat(List.of("paid", "unsent")).map(shop.bank::requests).containsOnly(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"B7,Processing,KEY,", ",Processing,'KEY,", "B7,Processing,a,b,KEY"})
+  void jobInAnIgnoredLine_isNotReleased_evenIfItIsEnqueuedLater(String row) throws IOException {
+    shop.disconnectStandby();
+    List.of("paid", "processing").forEach(shop::attempt);
+    UUID key = shop.work("processing").providerKey();
+    shop.failOver();
+    List.of("paid", "unsent").forEach(shop::attempt);
+    String csv = "reference,status,provider_key,name\n" + row.replace("KEY", key.toString());
+    Stream<SettlementLine> ignored =
+        SettlementFormat.csv()
+            .status("Processing", SettlementFormat.Status.IGNORE)
+            .read(new ByteArrayInputStream(csv.getBytes(UTF_8)))
+            .lines();
+    SettlementResult report =
+        apply(Stream.concat(ignored, Stream.of(line("paid"))).toArray(SettlementLine[]::new));
+    shop.attempt("processing");
+
+    CommandResult result = release(report);
+    shop.runLater();
+
+    assertThat(report.lines()).isOne();
+    assertThat(result.changed()).isOne();
+    assertThat(result.refused()).isEqualTo(Map.of(Problem.LINE_IGNORED, 1L));
+    assertThat(List.of("paid", "processing", "unsent")).map(shop.bank::requests).containsOnly(1);
+    assertThat(shop.effect("processing")).isEqualTo(Effect.UNKNOWN);
+  }
+
+  @Test
+  void ignoredLineWithAKnownReference_keepsItsJobUnknown() {
+    shop.attempt("declined", Reply.DECLINE);
+    loseAPayout();
+
+    CommandResult result =
+        release(apply(line("lost"), SettlementLine.ignored(line("declined").reference())));
+
+    assertThat(result.refused()).isEqualTo(Map.of(Problem.LINE_IGNORED, 1L));
+    assertThat(shop.effect("declined")).isEqualTo(Effect.UNKNOWN);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void returnThatPrecedesItsLostJob_doesNotShowThatItIsUnpaid(boolean isReversal) {
+    shop.disconnectStandby();
+    List.of("paid", "returned").forEach(shop::attempt);
+    SettlementLine payment = line("returned");
+    shop.failOver();
+    shop.attempt("paid");
+    SettlementLine part =
+        (isReversal
+                ? SettlementLine.reversed("AC04", payment.reference())
+                : SettlementLine.opposite(payment.reference()))
+            .providerKey(payment.providerKey().orElseThrow())
+            .amount(Amount.ofMinorUnits(1, "EUR"));
+    SettlementResult report = apply(line("paid"), part);
+    shop.attempt("returned");
+
+    assertThat(release(report).changed()).isZero();
+    shop.runLater();
+
+    assertThat(shop.effect("returned")).isEqualTo(Effect.UNKNOWN);
+    assertThat(shop.bank.requests("returned")).isOne();
   }
 
   @Test

@@ -164,6 +164,21 @@ class SettlementAmountTest {
     assertThat(result.agrees()).isEqualTo(effect == Effect.NO);
   }
 
+  @Test
+  void returnWithNothingToCompare_isLeftToAnOperator() {
+    shop.deploy(ProviderSafety.MANUAL_RESOLUTION);
+    shop.attempt(ORDER);
+    SettlementLine line = returned(ORDER).amount(euros(100));
+
+    assertThat(shop.reconcile(false, applied(ORDER), line).contradicted()).hasSize(1);
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
+    assertThat(shop.conflicts(ORDER)).containsExactly(AMOUNT_DIFFERS);
+
+    shop.correct(WorkFilter.byKey(ORDER), Outcome.reversed("AC04", reference(ORDER)));
+    assertThat(shop.reconcile(false, line).agrees()).isTrue();
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.NO);
+  }
+
   @ParameterizedTest
   @CsvSource({"100, false", "1000, true"})
   void returnThatPrecedesItsJobsReference_countsOnlyOnceItIsCompared(

@@ -37,7 +37,10 @@ class SettlementGuideTest {
       SettlementFormat.csv()
           .column(Column.REFERENCE, "Bank reference")
           .column(Column.PROVIDER_KEY, "End-to-end ID")
+          .column(Column.STATUS, "Info")
           .status("Booked", Status.APPLIED)
+          .status("Not yet booked", Status.PENDING)
+          .status("Closing balance", Status.IGNORE)
           .decimalMark(',')
           .paymentSign('-');
 
@@ -60,7 +63,11 @@ class SettlementGuideTest {
             WorkDefinition.of(PAYOUT).alwaysAuthorized().send(job -> WorkExit.ambiguous("timeout")))
         .runOnce(1, Duration.ofMinutes(5));
     String csv =
-        "Bank reference;End-to-end ID;Status;Amount;Currency\nB1;%s;Booked;-1.250,00;EUR\n"
+        """
+        Bank reference;End-to-end ID;Info;Amount;Currency
+        B1;%s;Booked;-1.250,00;EUR
+        ;;Closing balance;80,00;EUR
+        """
             .formatted(store.queue().find(PAYOUT, "week-1").orElseThrow().providerKey());
 
     SettlementResult result =

@@ -2,6 +2,7 @@ package dev.handofffence.operator;
 
 import static dev.handofffence.operator.SettlementFormat.Column.AMOUNT;
 import static dev.handofffence.operator.SettlementFormat.Column.CURRENCY;
+import static dev.handofffence.operator.SettlementFormat.Column.DIRECTION;
 import static dev.handofffence.operator.SettlementFormat.Column.LINE_ID;
 import static dev.handofffence.operator.SettlementFormat.Column.OPPOSITE_AMOUNT;
 import static dev.handofffence.operator.SettlementFormat.Column.PROVIDER_KEY;
@@ -95,7 +96,8 @@ class SettlementFormatTest {
             applied("V1").providerKey(KEY).lineId("1").amount(Amount.ofMinorUnits(-125_000, "EUR")),
             SettlementLine.reversed("RETOURE", "V2")
                 .lineId("3")
-                .amount(Amount.ofMinorUnits(1500, "JPY")));
+                .amount(Amount.ofMinorUnits(1500, "JPY")),
+            SettlementLine.ignored("12,00"));
     assertThat(file.ignored()).isEqualTo(2);
     assertThatThrownBy(file::lines).isInstanceOf(IllegalStateException.class);
     assertThatThrownBy(() -> read(format, text, WINDOWS))
@@ -182,6 +184,66 @@ class SettlementFormatTest {
         .contains(status);
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          signs in the column "Sum"   | Sum          | applied;-1.250,00 | applied;10,00
+          signs in the column "Sum"   | Sum          | pending;1999      | applied;(1999)
+          signs in the column "Sum"   | Sum          | applied;+5.00 EUR |
+          "S/H" marks it as a credit  | S/H          | applied;S         | applied;H
+          "Type" marks it as a credit | Type         | applied;Credit    |
+          in the column "Credit"      | Debit;Credit | applied;;5,00     |
+          "Sum" may show that only    | Sum          | applied;-9,00     | reversed;1,00
+          "Amount" may show that only | Amount       | reversed;100      |
+          """)
+  void unmappedColumnThatChangesAMeaning_isRefused(
+      String message, String names, String first, String second) throws IOException {
+    String text =
+        "reference;status;" + names + "\na;" + first + (second == null ? "" : "\nb;" + second);
+
+    assertThatThrownBy(() -> read(CSV, text, UTF_8)).hasMessageContainingAll("DUR100", message);
+    assertThat(read(CSV.trustStatuses(), text, UTF_8)).isNotEmpty();
+  }
+
+  @Test
+  void unmappedColumnsOfAnOrdinaryFile_raiseNoSuspicion() throws IOException {
+    String text =
+        """
+        reference;status;Date;Initial;Phone;Card type;Sum;Balance;D/C;Debit;Credit;Batch
+        a;applied;04.01.27;C;+4930123;credit;-19,99;5,00;D;19,99;0,00;7
+        b;pending;2027-01-04;M;030123;debit;-1.250,00;-1.245,00;D;1.250,00;;7
+        c;rejected;04.01.27;H;;credit;3,00;;C;;3,00;7
+        d;reversed;04.01.27;H;;credit;;1,00;C;;;7
+        """;
+
+    assertThat(read(CSV, text, UTF_8)).hasSize(4);
+  }
+
+  @Test
+  void unsignedAmounts_takeTheirDirectionFromAColumn() throws IOException {
+    SettlementFormat amounts = CSV.decimalMark(',').currency("EUR").allApplied();
+    SettlementFormat format = amounts.column(DIRECTION, "S/H").paymentDirection("s");
+    String text = "reference;amount;S/H\na;5,00;S\na;5,00;H\n";
+    Amount five = Amount.ofMinorUnits(500, "EUR");
+
+    assertThatThrownBy(() -> read(amounts, text, UTF_8))
+        .hasMessageContainingAll("Line 3", "--payment-direction");
+    assertThat(read(format, text, UTF_8))
+        .containsExactly(applied("a").amount(five), SettlementLine.opposite("a").amount(five));
+    assertThatThrownBy(() -> read(format, text + "b;1,00;", UTF_8))
+        .hasMessageContaining("direction is empty");
+  }
+
+  @Test
+  void ignoredRow_keepsItsReference_andIsNeverRefused() throws IOException {
+    SettlementFormat format = CSV.status("Fee", Status.IGNORE);
+
+    assertThat(read(format, "reference,status\nf1,Fee,,\n,Fee\n\"f\n2\",Fee", UTF_8))
+        .containsExactly(SettlementLine.ignored("f1"));
+  }
+
   static Stream<Arguments> refusedFiles() {
     SettlementFormat amounts = CSV.decimalMark('.');
     return Stream.of(
@@ -217,6 +279,12 @@ class SettlementFormatTest {
         arguments("--payment-sign", amounts, "reference,amount,currency\na,1,EUR\nb,-1,EUR"),
         arguments("--payment-sign", amounts, "reference,amount,currency\na,+1,EUR"),
         arguments("opposite_amount", amounts, "reference,amount,currency\na,,EUR"),
+        arguments(
+            "reversed, but has no amount",
+            amounts,
+            "reference,status,amount,currency\na,reversed,,EUR"),
+        arguments("--payment-direction", CSV.column(DIRECTION, "dc"), "reference,dc\n"),
+        arguments("no direction column", CSV.paymentDirection("D"), "reference\n"),
         arguments("ISO 4217", amounts, "reference,amount,currency\na,1,Euro"),
         arguments(
             "only one of its amount columns",

@@ -17,8 +17,10 @@ import java.util.stream.Collectors;
  * @param failoverNo the latest failover before the first line was recorded; 0 if there was none
  * @param destinations the providers and accounts of which it {@linkplain #destinationShownBy shows}
  *     an operation
+ * @param ignored its lines that have not been recorded
  */
-public record AppliedReport(Instant from, Instant to, int failoverNo, Set<String> destinations) {
+public record AppliedReport(
+    Instant from, Instant to, int failoverNo, Set<String> destinations, IgnoredLines ignored) {
 
   /**
    * How long a report must begin before a failover's <em>loss interval</em>, the period in which

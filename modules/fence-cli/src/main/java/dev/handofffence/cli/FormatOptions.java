@@ -31,7 +31,7 @@ final class FormatOptions {
       names = "--column",
       paramLabel = "COLUMN=NAME",
       description =
-          "The file's name for reference, provider_key, status, code, amount, opposite_amount, currency or line_id.")
+          "The file's name for reference, provider_key, status, code, amount, opposite_amount, direction, currency or line_id.")
   private List<String> columns = new ArrayList<>();
 
   @Option(
@@ -44,6 +44,11 @@ final class FormatOptions {
       names = "--all-applied",
       description = "States that a file without a status lists only applied operations.")
   private boolean isAllApplied;
+
+  @Option(
+      names = "--trust-statuses",
+      description = "States that no unmapped column shows a credit or a partial return.")
+  private boolean trustsStatuses;
 
   @Option(
       names = "--decimal-mark",
@@ -61,6 +66,12 @@ final class FormatOptions {
       paramLabel = "SIGN",
       description = "The sign of the jobs' payments, - or +, in a file with signed amounts.")
   private @Nullable Character paymentSign;
+
+  @Option(
+      names = "--payment-direction",
+      paramLabel = "VALUE",
+      description = "The value of the jobs' payments in the direction column, such as D.")
+  private @Nullable String paymentDirection;
 
   @Option(
       names = "--currency",
@@ -112,6 +123,8 @@ final class FormatOptions {
       format = format.status(pair.substring(0, split), status);
     }
     format = isAllApplied ? format.allApplied() : format;
+    format = trustsStatuses ? format.trustStatuses() : format;
+    format = paymentDirection == null ? format : format.paymentDirection(paymentDirection);
     format = decimalMark == null ? format : format.decimalMark(decimalMark);
     format = hasMinorUnits ? format.minorUnits() : format;
     format = paymentSign == null ? format : format.paymentSign(paymentSign);

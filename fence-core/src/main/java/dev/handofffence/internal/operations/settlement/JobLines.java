@@ -64,7 +64,7 @@ record JobLines(
                 line ->
                     line.isOpposite()
                         || (line.isReversed() && differing.contains(line))
-                        || mayReturnAPart(line, job, lines, notes))
+                        || mayReturnAPart(line, job, expected, lines, notes))
             .toList();
     List<Fact> outcomes =
         lines.stream()
@@ -83,18 +83,31 @@ record JobLines(
    * stored, so of an earlier report only its notes are known.
    */
   private static boolean mayReturnAPart(
-      SettlementLine line, Job job, List<SettlementLine> lines, List<Fact> notes) {
+      SettlementLine line,
+      Job job,
+      @Nullable Amount expected,
+      List<SettlementLine> lines,
+      List<Fact> notes) {
     if (!line.isReversed() || line.amount().isEmpty()) {
       return false;
     }
-    return lines.stream()
-            .filter(paid -> isApplied(paid) && paid.reference().equals(line.reference()))
-            .anyMatch(paid -> differs(paid.amount(), line.amount().orElseThrow()))
+    List<Amount> paid =
+        lines.stream()
+            .filter(each -> isApplied(each) && each.reference().equals(line.reference()))
+            .flatMap(each -> each.amount().stream())
+            .toList();
+    return (expected == null && paid.isEmpty() && !hasReversal(job, line.reference()))
+        || paid.stream().anyMatch(amount -> differs(line.amount(), amount))
         || Stream.concat(job.facts().outcomes().stream(), notes.stream())
             .anyMatch(
                 fact ->
                     isNote(fact, Mismatch.AMOUNT.about(line.reference()))
                         || isNote(fact, Mismatch.LISTED_TWICE.about(line.reference())));
+  }
+
+  private static boolean hasReversal(Job job, String reference) {
+    return job.facts().outcomes().stream()
+        .anyMatch(fact -> fact.is(Fact.Kind.REVERSED) && reference.equals(fact.reference()));
   }
 
   private static boolean isNote(Fact fact, Fact note) {
@@ -139,14 +152,15 @@ record JobLines(
   }
 
   /**
-   * Returns the fact of a line without a job. Its amount has not been compared, so a reversal that
-   * has one is kept as a rejection, which only disputes a success.
+   * Returns the facts of a line without a job. Its amount has not been compared, so a reversal that
+   * has one is kept as a disputed success, which gives a later job neither YES nor NO.
    */
-  static Fact unmatchedFact(SettlementLine line) {
-    return fact(
-        line.isReversed() && line.amount().isPresent()
-            ? SettlementLine.rejected(line.rejectionCode().orElseThrow(), line.reference())
-            : line);
+  static List<Fact> unmatchedFacts(SettlementLine line) {
+    return line.isReversed() && line.amount().isPresent()
+        ? List.of(
+            fact(SettlementLine.rejected(line.rejectionCode().orElseThrow(), line.reference())),
+            fact(SettlementLine.applied(line.reference())))
+        : List.of(fact(line));
   }
 
   private static Fact fact(SettlementLine line) {

@@ -1,0 +1,60 @@
+package dev.handofffence.internal.lifecycle;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.handofffence.internal.ledger.Fact;
+import dev.handofffence.internal.ledger.Permit;
+import java.util.Arrays;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/**
+ * The references and provider keys in the lines of a report that were not recorded. Such a line may
+ * be a payment, so its job is not absent from the report. The job may be enqueued only later.
+ *
+ * <p>A report can have a fee for each of a million payments, so only 64-bit digests are kept. A
+ * collision would refuse the release of a job, and never allow one.
+ */
+public final class IgnoredLines {
+
+  private final long[] digests;
+
+  private IgnoredLines(long[] digests) {
+    this.digests = digests;
+  }
+
+  /** Whether a line has the job's provider key, or the reference of one of its operations. */
+  public boolean name(Job job, UUID providerKey) {
+    Stream<Fact> ofAttempts =
+        job.facts().permits().stream().map(Permit::report).filter(Objects::nonNull);
+    return contains(providerKey.toString())
+        || Stream.concat(ofAttempts, job.facts().outcomes().stream())
+            .map(Fact::reference)
+            .filter(Objects::nonNull)
+            .anyMatch(this::contains);
+  }
+
+  private boolean contains(String id) {
+    return Arrays.binarySearch(digests, digest(id)) >= 0;
+  }
+
+  private static long digest(String id) {
+    return UUID.nameUUIDFromBytes(id.getBytes(UTF_8)).getLeastSignificantBits();
+  }
+
+  /** Collects the lines of one report. */
+  public static final class Builder {
+    private final LongStream.Builder digests = LongStream.builder();
+
+    /** Adds a reference, or a provider key in its canonical form. */
+    public void add(String id) {
+      digests.add(digest(id));
+    }
+
+    public IgnoredLines build() {
+      return new IgnoredLines(digests.build().sorted().toArray());
+    }
+  }
+}
