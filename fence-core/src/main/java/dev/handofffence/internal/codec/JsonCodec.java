@@ -31,8 +31,8 @@ interface JsonCodec<T> extends PayloadCodec<T> {
   /**
    * What a class declares about the properties that it does not write back as they were stored.
    *
-   * @param unchecked the names that it ignores explicitly, and those of properties that it only
-   *     reads or only writes, such as a getter that computes its value
+   * @param unchecked the names that it reads without writing them, and those that its {@code
+   *     JsonIgnoreProperties} keeps from being written
    * @param aliases maps each alias to the name of its property
    */
   record PropertyRules(Set<String> unchecked, Map<String, String> aliases) {
@@ -56,7 +56,9 @@ interface JsonCodec<T> extends PayloadCodec<T> {
 
   /**
    * Returns the rules of a class. {@code ignoreUnknown} is not among them, because it would also
-   * cover a field that nobody had thought of when the class was written.
+   * cover a field that nobody had thought of when the class was written. Neither is a getter that
+   * computes its value, even with {@code JsonIgnore}: a later release may store another value
+   * there.
    */
   PropertyRules rules(Class<?> bean);
 
@@ -67,6 +69,9 @@ interface JsonCodec<T> extends PayloadCodec<T> {
    * @param classes receives each of these classes
    */
   byte[] encodeWithClasses(T value, Consumer<Class<?>> classes) throws Exception;
+
+  /** Serializes a value of any type. */
+  String json(Object value);
 
   /** Parses JSON into maps, lists and scalars, without rounding any number. */
   @Nullable Object tree(byte[] bytes) throws Exception;

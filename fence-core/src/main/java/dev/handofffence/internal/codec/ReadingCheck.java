@@ -11,6 +11,8 @@ import java.util.LinkedList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The check encodes the value again, and looks for each stored value in that <em>copy</em>. It
  * thus covers every cause that the bytes can show, such as a removed field, a narrower type, a
- * changed constructor or a missing Jackson module. Not thread-safe.
+ * changed constructor, a getter that computes another value, a list that is read as a set, or a
+ * missing Jackson module. Not thread-safe.
  */
 final class ReadingCheck<T> {
 
@@ -30,8 +33,14 @@ final class ReadingCheck<T> {
             + " workers run the job. If it was renamed, add @JsonAlias with the old name. If it no"
             + " longer matters, name it in the class's @JsonIgnoreProperties."),
     CHANGED(
-        "would be read with another value than the stored one. Restore how it is read, or increase"
-            + " the contract's version and convert the old type with upgrade()."),
+        "would be read with another value than the stored one. If a newer release has changed it,"
+            + " that release's workers run the job. If a getter computes it, for example from the"
+            + " clock, name it in the class's @JsonIgnoreProperties. Otherwise, restore how it is"
+            + " read, or increase the contract's version and convert the old type with upgrade()."),
+    REORDERED(
+        "would be read in another order than the stored one. If a newer release has made it a list,"
+            + " that release's workers run the job. Otherwise, read it as a list, or increase the"
+            + " contract's version and convert the old type with upgrade()."),
     UNSTABLE(
         "is not stored, and would get another value in each attempt. Give it a constant default.");
 
@@ -59,6 +68,17 @@ final class ReadingCheck<T> {
 
   /** Returns the error for a value that is not what was stored. It names no value. */
   Optional<FenceException> refusal(String typeName, byte[] stored, T value) throws Exception {
+    return difference(stored, value)
+        .map(found -> "The payload's " + typeName + found.path + " " + found.kind.explanation)
+        .map(message -> new FenceException(Problem.CONTRACT_UNAVAILABLE, message));
+  }
+
+  /** Returns the path of the property for which {@link #refusal} refuses the value. */
+  Optional<String> misreadPath(byte[] stored, T value) throws Exception {
+    return difference(stored, value).map(Difference::path);
+  }
+
+  private Optional<Difference> difference(byte[] stored, T value) throws Exception {
     if (Arrays.equals(stored, json.encode(value))) {
       return Optional.empty();
     }
@@ -70,9 +90,7 @@ final class ReadingCheck<T> {
       Difference unstable = compare(json.tree(json.encode(json.decode(stored))), copy);
       difference = unstable == null ? null : new Difference(unstable.path, Kind.UNSTABLE);
     }
-    return Optional.ofNullable(difference)
-        .map(found -> "The payload's " + typeName + found.path + " " + found.kind.explanation)
-        .map(message -> new FenceException(Problem.CONTRACT_UNAVAILABLE, message));
+    return Optional.ofNullable(difference);
   }
 
   private @Nullable Difference compare(@Nullable Object stored, @Nullable Object copy) {
@@ -115,11 +133,46 @@ final class ReadingCheck<T> {
   }
 
   /**
-   * Allows any order, because a set is sorted by the JSON of its elements, which an alias or an
-   * ignored property changes. The elements of a list match at the first try.
+   * Requires the stored order, except between two sets. A set is sorted by the JSON of its
+   * elements, which an alias or an ignored property changes.
    */
-  @SuppressWarnings("JdkObsolete") // elements are removed while iterating, mostly at the front
   private @Nullable Difference compareElements(List<?> stored, List<?> copy) {
+    Iterator<?> copies = copy.iterator();
+    for (Object element : stored) {
+      Difference difference = compare(element, copies.next());
+      if (difference == null) {
+        continue;
+      } else if (isSortedLikeASet(stored) && isSortedLikeASet(copy)) {
+        return compareUnordered(stored, copy);
+      }
+      boolean hasMoved = copy.stream().anyMatch(other -> compare(element, other) == null);
+      return hasMoved ? new Difference("", Kind.REORDERED) : difference.under("[]");
+    }
+    return null;
+  }
+
+  /** Whether the elements are in the {@link CanonicalOrder}, as those of every stored set are. */
+  private boolean isSortedLikeASet(List<?> elements) {
+    List<String> texts = elements.stream().map(this::text).toList();
+    return IntStream.range(1, texts.size())
+        .allMatch(i -> texts.get(i - 1).compareTo(texts.get(i)) <= 0);
+  }
+
+  /** Returns the JSON from which a tree was parsed. The codec would sort its members. */
+  private String text(@Nullable Object tree) {
+    if (tree instanceof Map<?, ?> members) {
+      return members.entrySet().stream()
+          .filter(member -> !member.getKey().equals(JsonCodec.CLASS_PROPERTY))
+          .map(member -> text(member.getKey()) + ":" + text(member.getValue()))
+          .collect(Collectors.joining(",", "{", "}"));
+    } else if (tree instanceof List<?> elements) {
+      return elements.stream().map(this::text).collect(Collectors.joining(",", "[", "]"));
+    }
+    return tree instanceof String ? json.json(tree) : String.valueOf(tree);
+  }
+
+  @SuppressWarnings("JdkObsolete") // elements are removed while iterating, mostly at the front
+  private @Nullable Difference compareUnordered(List<?> stored, List<?> copy) {
     List<?> unmatched = new LinkedList<>(copy);
     for (Object element : stored) {
       Iterator<?> candidates = unmatched.iterator();

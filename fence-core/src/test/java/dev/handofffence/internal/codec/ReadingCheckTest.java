@@ -8,6 +8,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
@@ -15,11 +16,17 @@ import dev.handofffence.FenceException;
 import dev.handofffence.fixture.Payloads;
 import dev.handofffence.internal.codec.JsonCodecTest.Jackson;
 import java.math.BigDecimal;
+import java.time.DayOfWeek;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
@@ -84,6 +91,63 @@ class ReadingCheckTest {
     }
   }
 
+  public record Computed(long cents) {
+    public long getTotal() {
+      return cents;
+    }
+  }
+
+  public record ReadOnly(long cents) {
+    @JsonProperty(access = JsonProperty.Access.READ_ONLY)
+    public long getTotal() {
+      return cents;
+    }
+  }
+
+  @JsonIgnoreProperties(value = "total", allowGetters = true)
+  public record StillWritten(long cents) {
+    public long getTotal() {
+      return cents;
+    }
+  }
+
+  public record Unwritten(long cents) {
+    @JsonIgnore
+    public long getTotal() {
+      return cents;
+    }
+  }
+
+  @JsonIgnoreProperties("total")
+  public record Declared(long cents) {
+    public long getTotal() {
+      return cents;
+    }
+  }
+
+  public record Joined(Set<String> tags) {
+    public String getLine() {
+      return String.join(",", tags);
+    }
+  }
+
+  @SuppressWarnings("NonApiType") // the class decides how the stored array is read
+  record SortedTags(TreeSet<String> tags) {}
+
+  record Sorting(List<String> tags) {
+    Sorting {
+      tags = tags.stream().sorted(Comparator.reverseOrder()).toList();
+    }
+  }
+
+  record Lines(Set<Plain> lines) {}
+
+  record AliasedSet(Set<Reordering> lines) {}
+
+  record Reordering(@JsonAlias("article") String sku, long cents) {}
+
+  record Days(Set<DayOfWeek> days, Set<String> tags, Set<Long> numbers) {}
+
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, defaultImpl = Card.class)
   @JsonSubTypes(@JsonSubTypes.Type(value = Card.class, name = "card"))
   interface Method {}
@@ -131,7 +195,24 @@ class ReadingCheckTest {
     String discounted = "{'cents':100,'discount':25}";
     String dropped = " is stored, but this release would drop it";
     String changed = " would be read with another value";
+    String reordered = " would be read in another order";
+    String total = "{'cents':100,'total':75}";
     return Stream.of(
+        arguments(Computed.class, total, "Computed.total" + changed),
+        arguments(ReadOnly.class, total, "ReadOnly.total" + changed),
+        arguments(StillWritten.class, total, "StillWritten.total" + changed),
+        arguments(Unwritten.class, total, "Unwritten.total" + dropped),
+        arguments(Hidden.class, "{'cents':100,'note':'secret'}", "Hidden.note" + dropped),
+        arguments(Aging.class, "{'age':0,'cents':100}", "Aging.age" + changed),
+        arguments(Tags.class, "{'tags':['secret','a']}", "Tags.tags" + reordered),
+        arguments(SortedTags.class, "{'tags':['secret','a']}", "SortedTags.tags" + reordered),
+        arguments(SortedTags.class, "{'tags':['a','a']}", "SortedTags.tags" + changed),
+        arguments(Sorting.class, "{'tags':['a','secret']}", "Sorting.tags" + reordered),
+        arguments(Lines.class, "{'lines':[{'cents':2},{'cents':1}]}", "Lines.lines" + reordered),
+        arguments(
+            AnonymousBasket.class,
+            "{'lines':[{'article':'b','cents':2},{'article':'a','cents':1}]}",
+            "AnonymousBasket.lines" + reordered),
         arguments(Plain.class, discounted, "Plain.discount" + dropped),
         arguments(Renamed.class, discounted, "Renamed.discount" + dropped),
         arguments(Tolerant.class, discounted, "Tolerant.discount" + dropped),
@@ -172,7 +253,6 @@ class ReadingCheckTest {
         arguments(AliasedLines.class, "{'lines':[{'cents':1}]}"),
         arguments(Payloads.EvolvedBean.class, "{'cents':100}"),
         arguments(WithoutNote.class, "{'cents':100,'note':'gift'}"),
-        arguments(Hidden.class, "{'cents':100,'note':'gift'}"),
         arguments(Basket.class, "{'lines':[{'cents':1,'note':'a'},{'cents':2,'note':'b'}]}"),
         arguments(
             AnonymousBasket.class,
@@ -180,7 +260,16 @@ class ReadingCheckTest {
         arguments(Wallet.class, "{'methods':[{'@type':'card','brand':'visa','cents':1}]}"),
         arguments(Decimal.class, "{'cents':100}"),
         arguments(Rounded.class, "{'cents':19.90}"),
-        arguments(Aging.class, "{'age':0,'cents':100}"),
+        arguments(Computed.class, "{'total':100,'cents':100}"),
+        arguments(Computed.class, "{'cents':100}"),
+        arguments(ReadOnly.class, "{'total':100,'cents':100}"),
+        arguments(Declared.class, "{'cents':100,'total':75}"),
+        arguments(SortedTags.class, " {'tags':['a','a b','b']}"),
+        arguments(
+            AnonymousBasket.class,
+            "{'lines':[{'article':'a','cents':1},{'article':'b','cents':10}]}"),
+        arguments(
+            AliasedSet.class, "{'lines':[{'article':'a','cents':2},{'article':'b','cents':1}]}"),
         arguments(Defaulted.class, "{'cents':100}"),
         arguments(Migrating.class, "{'euros':1}"));
   }
@@ -191,6 +280,27 @@ class ReadingCheckTest {
     assertThat(codec(type).decodeExactly(bytes(stored)))
         .usingRecursiveComparison()
         .isEqualTo(codec(type).decode(bytes(stored)));
+  }
+
+  @Test
+  void setInAnyOrder_isRead() throws Exception {
+    List<DayOfWeek> days = new ArrayList<>(List.of(DayOfWeek.values()));
+    for (int i = 0; i < days.size(); i++) {
+      Collections.rotate(days, 1);
+      var value = new Days(new LinkedHashSet<>(days), Set.of("a", "a b", "B"), Set.of(9L, 10L));
+      byte[] stored = PayloadCodecs.encodeDeterministically(codec(Days.class), value);
+
+      assertThat(codec(Days.class).decodeExactly(bytes(" " + new String(stored, UTF_8))))
+          .isEqualTo(value);
+    }
+  }
+
+  @Test
+  void payloadThatNoWorkerWouldRun_isRefusedBeforeItIsStored() {
+    var value = new Joined(new LinkedHashSet<>(List.of("b", "a")));
+
+    assertThatThrownBy(() -> PayloadCodecs.encodeDeterministically(codec(Joined.class), value))
+        .hasMessageContainingAll("DUR100", "Joined.line", "@JsonIgnoreProperties");
   }
 
   /** The leading space makes the bytes differ, so that each value is compared. */
