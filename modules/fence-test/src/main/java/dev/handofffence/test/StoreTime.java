@@ -152,12 +152,28 @@ final class StoreTime {
    * contracts remain.
    */
   void clear() {
-    requireNoOtherWorker();
+    requireTestStore();
     owner.transaction(tx -> StoreTimeSql.clear(tx.dsl()));
   }
 
+  /**
+   * Throws unless the store belongs to tests. A real store need not have a live worker, for example
+   * at night or with {@code runOnce}, but it has a past. The kit marks each store that it first
+   * meets without one, so that a test database may keep the jobs of earlier runs.
+   */
+  void requireTestStore() {
+    requireNoOtherWorker();
+    if (!owner.transactionResult(tx -> StoreTimeSql.markUnlessUsed(tx.dsl()))) {
+      throw new IllegalStateException(
+          "The test kit does not change this store, which may be a real one: it has jobs or"
+              + " schedules that are over an hour old, and no test has used it before. Give the test"
+              + " a database of its own. If the kit may delete everything in this store, run: "
+              + StoreTimeSql.MARK);
+    }
+  }
+
   /** Throws if a worker has a live heartbeat. The test kit's own workers send none. */
-  void requireNoOtherWorker() {
+  private void requireNoOtherWorker() {
     List<String> workers = owner.transactionResult(tx -> StoreTimeSql.liveWorkers(tx.dsl()));
     if (!workers.isEmpty()) {
       throw new IllegalStateException(

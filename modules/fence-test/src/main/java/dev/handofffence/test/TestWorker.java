@@ -31,10 +31,9 @@ import org.jooq.Configuration;
  * it without {@link #advance}. To assert the state before a retry, give the request a long backoff,
  * as above.
  *
- * <p>The methods that run jobs, advance time or delete jobs throw {@link IllegalStateException}
- * while another worker has a live heartbeat in the store. That check misses processes without a
- * heartbeat, such as those that only enqueue or that call {@code runOnce}, so give tests a database
- * of their own.
+ * <p>The methods that run jobs, advance time or delete jobs throw {@link IllegalStateException} if
+ * the store may be a real one: while another worker has a live heartbeat in it, or if it has a job
+ * or schedule that is over an hour old when a test first uses it.
  *
  * <p>The methods that run jobs, and {@link #enqueued(WorkContract)}, also throw that exception
  * inside a transaction that the queue joins, as in a {@code @Transactional} test. They would not
