@@ -22,9 +22,15 @@ public final class IntegritySql {
   private static final Statement SAMPLE = query(false);
   private static final Statement FULL_SCAN = query(true);
 
-  /** Disables the role's statement timeout, which may be too short for a full scan. */
+  /** Disables the role's timeouts, which may be too short for a full scan. */
   private static final Statement NO_TIMEOUT =
       Statement.of(select(SessionSettings.setLocally("statement_timeout", inline("0"))));
+
+  /** PostgreSQL 16 lacks this setting. */
+  private static final Statement NO_TRANSACTION_TIMEOUT =
+      Statement.of(
+          select(SessionSettings.setLocally("transaction_timeout", inline("0")))
+              .where(SessionSettings.customSetting("transaction_timeout").ne(inline(""))));
 
   private IntegritySql() {}
 
@@ -40,7 +46,7 @@ public final class IntegritySql {
 
   /** Checks the system catalog and all jobs. Returns the rows of {@code integrity_problems}. */
   public static Rows fullScan(Connection connection) throws SQLException {
-    return RoundTrip.execute(connection, Script.of(NO_TIMEOUT, FULL_SCAN), new Binds())
-        .of(FULL_SCAN);
+    Script script = Script.of(NO_TIMEOUT, NO_TRANSACTION_TIMEOUT, FULL_SCAN);
+    return RoundTrip.execute(connection, script, new Binds()).of(FULL_SCAN);
   }
 }
