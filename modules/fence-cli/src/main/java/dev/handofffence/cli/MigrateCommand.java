@@ -2,6 +2,7 @@ package dev.handofffence.cli;
 
 import dev.handofffence.store.WorkStore;
 import java.sql.SQLException;
+import javax.sql.DataSource;
 import picocli.CommandLine.Command;
 
 /**
@@ -17,8 +18,22 @@ final class MigrateCommand extends StoreCommand {
 
   @Override
   public Integer call() throws SQLException {
-    WorkStore.of(SchemaOwner.of(database)).deploy();
-    print(Rows.one().with("upToDate", true), "The schema is up to date.");
+    DataSource owner = SchemaOwner.of(database);
+    int before = SchemaVersionSql.read(owner);
+    WorkStore.of(owner).deploy();
+    int after = SchemaVersionSql.read(owner);
+    print(
+        Rows.one().with("upToDate", true).with("migrated", after != before).with("version", after),
+        describe(before, after));
     return ExitCode.OK;
+  }
+
+  private static String describe(int before, int after) {
+    if (before == after) {
+      return "The schema already has version " + after + ". There was nothing to migrate.";
+    }
+    return before == SchemaVersionSql.NONE
+        ? "Created the schema with version " + after + "."
+        : "Migrated the schema from version " + before + " to " + after + ".";
   }
 }
