@@ -27,6 +27,14 @@ class AddedFieldTest {
 
   record Discounted(long cents, Optional<Long> discount) {}
 
+  public record Computed(long cents) {
+    public long getTotal() {
+      return cents;
+    }
+  }
+
+  record WithTotal(long cents, long total) {}
+
   private static final WorkContract<Plain, Void> OLD =
       WorkContract.of("charge", Plain.class, Void.class, MANUAL_RESOLUTION);
   private static final WorkContract<Discounted, Void> NEW =
@@ -65,6 +73,21 @@ class AddedFieldTest {
 
     assertThat(charged).containsExactly(100L);
     assertThat(booked).containsExactly(100L);
+  }
+
+  @Test
+  void fieldThatTheOldReleaseComputes_waitsForANewWorkerIfItsValueDiffers() {
+    var computed = WorkContract.of("charge", Computed.class, Void.class, MANUAL_RESOLUTION);
+    var stored = WorkContract.of("charge", WithTotal.class, Void.class, MANUAL_RESOLUTION);
+    store.queue().enqueueAndCommit(stored.request("same", new WithTotal(100, 100)));
+    store.queue().enqueueAndCommit(stored.request("less", new WithTotal(10_000, 7_500)));
+
+    run(computed, Computed::getTotal);
+    assertThat(charged).containsExactly(100L);
+    clock.advance(Duration.ofMinutes(20));
+    run(stored, WithTotal::total);
+
+    assertThat(charged).containsExactly(100L, 7_500L);
   }
 
   @Test
