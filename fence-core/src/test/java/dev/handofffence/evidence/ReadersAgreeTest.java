@@ -29,6 +29,8 @@ class ReadersAgreeTest {
   void jobThatCannotHaveRunBeforeAFailover_hasNoEffectForReadersAndCommands() {
     shop.enqueue(ORDER, request -> request.delay(Duration.ofDays(30)).orderingKey("account"));
     failOver();
+    assertEveryReaderSays(UNKNOWN); // a lost command may have brought it forward
+    shop.acknowledgeFailover();
     String rows = shop.store.snapshotOf(shop.work(ORDER).workId());
 
     assertEveryReaderSays(NO);
@@ -40,7 +42,6 @@ class ReadersAgreeTest {
 
     assertThat(shop.resolve(shop.byId(ORDER), Evidence.ruledOut()).refused()).isNotEmpty();
     assertThat(shop.cancelAsOperator(WorkFilter.all().effect(UNKNOWN)).changed()).isZero();
-    shop.acknowledgeFailover();
     assertThat(shop.cancel(ORDER).effect()).isEqualTo(NO);
   }
 

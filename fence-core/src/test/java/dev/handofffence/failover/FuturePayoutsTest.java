@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import org.junit.jupiter.api.AutoClose;
@@ -56,6 +57,16 @@ class FuturePayoutsTest {
 
     assertThat(count("state = 'ready' AND effect = 'no'")).isEqualTo(100_000);
     assertThat(merchant.operator.failovers().remainingTasks()).isEmpty();
+    assertThat(countShownAs("unknown")).isEqualTo(100_000);
+
+    merchant.operator.failovers().acknowledge(1, AuditInfo.reason("compared with the records"));
+    assertThat(countShownAs("no")).isEqualTo(100_000);
+  }
+
+  private int countShownAs(String effect) {
+    return Integer.parseInt(
+        database.queryValue(
+            "SELECT count(*) FROM durable.unfinished_work WHERE effect = '" + effect + "'"));
   }
 
   private int count(String condition) {

@@ -1,11 +1,14 @@
 package dev.handofffence.upgrade;
 
+import static dev.handofffence.WorkState.CANCELED;
+import static dev.handofffence.WorkState.SUSPENDED;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.handofffence.Effect;
+import dev.handofffence.Work;
 import dev.handofffence.fixture.ChildJvm;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.operator.WorkFilter;
@@ -28,6 +31,7 @@ import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -93,6 +97,42 @@ class PreviousReleaseRail {
       assertThat(shop.operator.list(WorkFilter.all().effect(Effect.UNKNOWN), 10)).isEmpty();
       assertThat(shop.operator.conflicts()).isEmpty();
       assertThat(Shop.store(url).check()).isEmpty();
+    }
+  }
+
+  @Test
+  void futurePayoutsThatWerePaidInLostCommits_areHeldFromThePreviousLibraryToo() {
+    List<String> payouts =
+        Stream.of("due", "moved", "canceled", "retried").map("payout-future-"::concat).toList();
+    Shop.install(url, /* isEncrypted= */ false);
+    try (Shop shop = new Shop(url, /* isEncrypted= */ false)) {
+      for (String key : payouts) {
+        shop.queue.enqueueAndCommit(Shop.request(Shop.PAYOUT, key));
+        db.execute("INSERT INTO books (job_key) VALUES (?)", key);
+      }
+      // The payouts are older than their horizon, and the server has been promoted.
+      db.execute("UPDATE durable.dispatch SET horizon = now() - interval '1 day'");
+      db.execute("UPDATE durable.server SET timeline = 0");
+
+      runPrevious("run", "move=" + payouts.get(1), "cancel=" + payouts.get(2));
+      db.execute(
+          "UPDATE durable.dispatch SET due_at = now(), not_before = now() WHERE work_id = ?",
+          shop.queue.find(Shop.PAYOUT, payouts.get(0)).orElseThrow().workId());
+      runPrevious("cancel=" + payouts.get(3), "retry=" + payouts.get(3), "run", "run", "run");
+
+      assertThat(count("SELECT count(*) FROM books")).isEqualTo(payouts.size());
+      assertThat(db.fetchValues("SELECT effect FROM callbacks").toString()).isEqualTo("[UNKNOWN]");
+      assertThat(payouts)
+          .map(key -> shop.queue.find(Shop.PAYOUT, key).orElseThrow())
+          .allMatch(job -> job.effect() == Effect.UNKNOWN)
+          .map(Work::state)
+          .containsExactly(SUSPENDED, SUSPENDED, CANCELED, SUSPENDED);
+    }
+  }
+
+  private void runPrevious(String... steps) {
+    try (ChildJvm old = previous(ShopSteps.class, url, String.join(",", steps))) {
+      assertThat(old.next()).as(() -> String.join("\n", old.output())).isEqualTo("end");
     }
   }
 
