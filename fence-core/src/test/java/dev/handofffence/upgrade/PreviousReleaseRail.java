@@ -160,7 +160,9 @@ class PreviousReleaseRail {
     Shop.store(url).deploy();
 
     try (Shop shop = new Shop(url, isEncrypted)) {
-      assertThat(ShopHistory.describe(shop)).isNotEmpty().isEqualTo(description);
+      assertThat(ShopHistory.describe(shop))
+          .isNotEmpty()
+          .isEqualTo(ShopHistory.corrected(description));
     }
   }
 

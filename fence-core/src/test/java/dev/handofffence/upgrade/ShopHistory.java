@@ -229,4 +229,13 @@ public final class ShopHistory {
   private static void add(List<String> lines, String subject, Object... values) {
     lines.add((subject + " " + Arrays.toString(values)).replace("ë", "\\u00eb"));
   }
+
+  /** Returns what an earlier library has described, without its false "no" for spared jobs. */
+  static List<String> corrected(List<String> description) {
+    boolean hasFailedOver = description.stream().anyMatch(line -> line.startsWith("failover "));
+    String spared = "-future is [READY, ";
+    return description.stream()
+        .map(line -> hasFailedOver ? line.replace(spared + "NO", spared + "UNKNOWN") : line)
+        .toList();
+  }
 }

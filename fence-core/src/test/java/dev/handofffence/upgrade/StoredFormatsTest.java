@@ -69,7 +69,8 @@ class StoredFormatsTest {
 
       assertThat(rows(store)).hasSizeGreaterThan(200).isEqualTo(rows);
       try (Shop shop = store.open()) {
-        assertThat(ShopHistory.describe(shop)).containsExactlyElementsOf(store.description());
+        assertThat(ShopHistory.describe(shop))
+            .containsExactlyElementsOf(ShopHistory.corrected(store.description()));
         assertThatRepeatedRequestsAreDuplicates(shop);
         assertThatWaitingWorkFinishesOnce(store, shop);
       }

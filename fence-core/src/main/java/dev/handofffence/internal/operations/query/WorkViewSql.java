@@ -256,9 +256,7 @@ public final class WorkViewSql {
         Optional.ofNullable(row.get(WORK_STATE.DUE_AT)).filter(due -> hasDueTime),
         Optional.ofNullable(row.get(WORK_STATE.NOT_BEFORE)),
         Optional.ofNullable(
-                answer == null ? row.get(WORK_STATE.REPEAT_UNTIL) : answer.repeatUntil())
-            // A limit at the due time only asks for a review after a failover, and is no window.
-            .filter(until -> !until.equals(row.get(WORK_STATE.DUE_AT))),
+            answer == null ? row.get(WORK_STATE.REPEAT_UNTIL) : answer.repeatUntil()),
         Optional.ofNullable(row.get(WORK_STATE.LEASE_EXPIRES_AT)),
         Optional.ofNullable(row.get(WORK_STATE.DEADLINE_AT)),
         Optional.ofNullable(row.get(WORK_STATE.CANCEL_REQUESTED_AT)),
