@@ -35,10 +35,13 @@ class AppliedReportTest {
   void lossWithoutAnAccount_needsTheRecordOfTheDeclaredOne() {
     Job job = job("route elsewhere, failover, enqueue, review");
 
-    assertThat(new AppliedReport(EARLIER, LATER, 1, Set.of(first)).coversDestinationsOf(job))
-        .isFalse();
-    assertThat(new AppliedReport(EARLIER, LATER, 1, Set.of(second)).coversDestinationsOf(job))
-        .isTrue();
+    assertThat(recordOf(first).coversDestinationsOf(job)).isFalse();
+    assertThat(recordOf(second).coversDestinationsOf(job)).isTrue();
+  }
+
+  private static AppliedReport recordOf(String account) {
+    return new AppliedReport(
+        EARLIER, LATER, 1, Set.of(account), new IgnoredLines.Builder().build());
   }
 
   private static Optional<String> shownBy(String steps, Instant from) {
