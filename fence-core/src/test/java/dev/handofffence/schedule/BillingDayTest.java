@@ -8,17 +8,19 @@ import dev.handofffence.Schedule;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.fixture.Application;
-import dev.handofffence.fixture.CountingConnections;
+import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.ScheduleView;
+import dev.handofffence.testing.WireProxy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalTime;
 import java.util.List;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -35,9 +37,12 @@ class BillingDayTest {
 
   @AutoClose private final Store store = new Store();
   private final WorkQueue queue = store.queue();
-  private final CountingConnections runtime = new CountingConnections(store.runtime());
+  @AutoClose private final WireProxy proxy = store.database.proxy();
+  private final DataSource runtime = store.database.through(proxy, DurableDatabase.RUNTIME);
   private final WorkContract<String, String> contract =
       Store.testContract(ProviderSafety.MANUAL_RESOLUTION);
+
+  private boolean hasScopePerSubscription;
 
   /** No job runs, so that only the firing is observed. */
   @BeforeEach
@@ -60,19 +65,35 @@ class BillingDayTest {
                 WHERE w.idempotency_key = s.name || '@2101-01' AND s.next_label = '2101-02'
                 """))
         .isEqualTo(SUBSCRIPTIONS);
-    assertThat(runtime.roundTrips()).isLessThan(SUBSCRIPTIONS);
+    assertThat(proxy.counts().roundTrips()).isBetween(1L, (long) SUBSCRIPTIONS);
+  }
+
+  /** A transaction fires the schedules of only one scope. */
+  @Test
+  void subscriptionWithItsOwnScope_takesSixRoundTrips() throws SQLException {
+    hasScopePerSubscription = true;
+    subscribe(0, 200);
+
+    fireAt(BILLING_TIME.plusSeconds(1), contract);
+
+    assertThat(query("SELECT count(*) FROM durable.work")).isEqualTo(200);
+    assertThat(proxy.counts().roundTrips()).isBetween(200L, 7L * 200);
   }
 
   /** The other schedule is stored in the middle, so that neither end of the backlog has it. */
   @ParameterizedTest
   @CsvSource({
-    "frequent, default",
-    "frequent, other",
-    "no catch-up, default",
-    "later, default",
-    "later, other"
+    "frequent, default, false",
+    "frequent, other, false",
+    "frequent, other, true",
+    "no catch-up, default, false",
+    "later, default, false",
+    "later, other, false",
+    "later, other, true"
   })
-  void otherSchedule_doesNotWaitForTheSubscriptions(String kind, String scope) throws SQLException {
+  void otherSchedule_doesNotWaitForTheSubscriptions(String kind, String scope, boolean ownScopes)
+      throws SQLException {
+    hasScopePerSubscription = ownScopes;
     var request = contract.request("other", "");
     Schedule other =
         switch (kind) {
@@ -146,6 +167,7 @@ class BillingDayTest {
       for (int i = from; i < to; i++) {
         var request = contract.request("subscription-" + i, "plan " + i);
         queue
+            .scope(hasScopePerSubscription ? "customer-" + i : "default")
             .in(tx)
             .schedule(
                 Schedule.monthly(1, LocalTime.of(9, 0), "UTC", request).startingAt(BILLING_TIME));
