@@ -78,6 +78,21 @@ class PeriodSearchTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {1, 120})
+  void everyJob_isFoundByItsStatus_andItsNeedOfAttention(int scopes) {
+    WorkFilter payouts = WorkFilter.all().contract(payout.name());
+
+    for (WorkView job : changeJobs(scopes)) {
+      WorkFilter status = payouts.status(job.status());
+      assertThat(keys(status)).contains(job.key());
+      assertThat(keys(status.needingAttention()).contains(job.key()))
+          .isEqualTo(job.needsAttention());
+      assertThat(keys(status.notNeedingAttention()).contains(job.key()))
+          .isNotEqualTo(job.needsAttention());
+    }
+  }
+
   @Test
   void everyEvent_isExportedInExactlyItsPeriod() {
     for (WorkView job : changeJobs(1)) {

@@ -3,6 +3,7 @@ package dev.handofffence.internal.operations.failover;
 import static dev.handofffence.internal.store.ScopedSql.ROW_COUNT;
 
 import dev.handofffence.Effect;
+import dev.handofffence.WorkState;
 import dev.handofffence.internal.operations.query.OperatorContext;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.RecoveryTask;
@@ -82,15 +83,16 @@ final class RemainingTasks {
 
   private void addFinishedJobs() {
     Map<String, Long> finished = new TreeMap<>();
-    WorkFilter unknown = WorkFilter.all().effect(Effect.UNKNOWN);
-    UUID before = null;
-    do {
-      SearchResult page = operator.search(unknown, OperatorContext.MAX_ROWS, before);
-      page.jobs().stream()
-          .filter(job -> job.state().isTerminal())
-          .forEach(job -> finished.merge(job.contract(), 1L, Long::sum));
-      before = page.next().orElse(null);
-    } while (before != null);
+    // After a failover, every waiting job may be unknown, and reading its facts is expensive.
+    for (WorkState state : List.of(WorkState.SUCCEEDED, WorkState.FAILED, WorkState.CANCELED)) {
+      WorkFilter unknown = WorkFilter.byState(state).effect(Effect.UNKNOWN);
+      UUID before = null;
+      do {
+        SearchResult page = operator.search(unknown, OperatorContext.MAX_ROWS, before);
+        page.jobs().forEach(job -> finished.merge(job.contract(), 1L, Long::sum));
+        before = page.next().orElse(null);
+      } while (before != null);
+    }
     finished.forEach((contract, count) -> add(Kind.FINISHED_JOBS, contract, count));
   }
 
