@@ -10,14 +10,19 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assumptions;
 
 /**
  * Controls a locally installed Chromium through Playwright, which also requires Node.js.
+ *
+ * <p>All instances in a JVM share one browser, which ends with the JVM. Each instance closes only
+ * its own contexts. Not thread-safe.
  *
  * <p>By default, a browser test is skipped if either program is missing. To make the test fail
  * instead, set the system property {@code fence.browser} to {@code required} or to the path of a
@@ -30,15 +35,23 @@ public final class Chromium implements AutoCloseable {
   private static final double TIMEOUT_MILLIS =
       Integer.getInteger("fence.browser.timeoutMillis", 300_000);
 
-  private final Playwright playwright;
-  private final Browser browser;
+  private static @Nullable Browser shared;
 
-  private Chromium(Playwright playwright, Browser browser) {
-    this.playwright = playwright;
+  private final Browser browser;
+  private final List<BrowserContext> contexts = new ArrayList<>();
+
+  private Chromium(Browser browser) {
     this.browser = browser;
   }
 
-  public static Chromium start() {
+  public static synchronized Chromium start() {
+    if (shared == null || !shared.isConnected()) {
+      shared = launch();
+    }
+    return new Chromium(shared);
+  }
+
+  private static Browser launch() {
     Path executable =
         BROWSER_PROPERTY.isEmpty() || BROWSER_PROPERTY.equals("required")
             ? onPath("chromium", "chromium-browser", "google-chrome")
@@ -58,14 +71,12 @@ public final class Chromium implements AutoCloseable {
                         node.toString(),
                         "PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD",
                         "1")));
-    return new Chromium(
-        playwright,
-        playwright
-            .chromium()
-            .launch(
-                new BrowserType.LaunchOptions()
-                    .setExecutablePath(executable)
-                    .setArgs(List.of("--disable-background-networking", "--disable-gpu"))));
+    return playwright
+        .chromium()
+        .launch(
+            new BrowserType.LaunchOptions()
+                .setExecutablePath(executable)
+                .setArgs(List.of("--disable-background-networking", "--disable-gpu")));
   }
 
   private static Path skipOrFail(String missing) {
@@ -101,11 +112,12 @@ public final class Chromium implements AutoCloseable {
   public BrowserContext open(Browser.NewContextOptions options) {
     BrowserContext context = browser.newContext(options);
     context.setDefaultTimeout(TIMEOUT_MILLIS);
+    contexts.add(context);
     return context;
   }
 
   @Override
   public void close() {
-    playwright.close();
+    contexts.forEach(BrowserContext::close);
   }
 }

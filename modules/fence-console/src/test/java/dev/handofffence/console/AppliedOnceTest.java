@@ -29,12 +29,15 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that every form is bound to its preview, is applied once, and repeats its first result. */
+@Tag("slow")
 class AppliedOnceTest {
 
   private static final AuditInfo AUDIT = AuditInfo.reason("a colleague").actor("bert");
@@ -208,21 +211,24 @@ class AppliedOnceTest {
         create);
   }
 
-  /** Clicks twice at once, lets a colleague undo the change, and then sends the form once more. */
+  /** Clicks twice at once, lets a colleague undo the change, and then reloads and goes back. */
   private void verify(Class<?> kind, Screen preview, String expected, Runnable undo) {
     submitted.add(kind);
     Screen.Form form = preview.confirmation();
-    CompletableFuture<Screen> secondClick = CompletableFuture.supplyAsync(form::send);
+    Supplier<Screen> firstClick = form.start();
     Screen result = form.send();
-    assertThat(result.notice()).startsWith(expected);
-    assertThat(result.response().request().method()).as("a reload sends no form").isEqualTo("GET");
-    assertThat(secondClick.join().notice()).isEqualTo(result.notice());
+    String notice = result.notice();
+    assertThat(notice).startsWith(expected);
+    Screen first = firstClick.get();
+    assertThat(first.notice()).isEqualTo(notice);
+    first.page().close();
 
     undo.run();
     String before = commands();
-    form.fields().put("reason", "typed anew after going back");
 
-    assertThat(form.send().notice()).isEqualTo(result.notice());
+    assertThat(result.reload().notice()).isEqualTo(notice);
+    assertThat(result.back().confirmation().enter("reason", "typed anew").send().notice())
+        .isEqualTo(notice);
     assertThat(commands()).as("the commands after repeating: " + expected).isEqualTo(before);
   }
 
@@ -234,10 +240,10 @@ class AppliedOnceTest {
   void changeSinceThePreview_leadsToANewPreview() {
     console.failedJob("order-1");
     Screen limit =
-        providers().press("Set limit", "jobs", "provider:charge-card", "concurrency", "5");
+        providers().press("Set limit", "jobs", "provider:charge-card", "concurrency", "5").keep();
     operator.flow().overrideLimit(PROVIDER, Limit.concurrency(1), AUDIT);
     console.queue().schedule(Schedule.every(Duration.ofDays(7), CHARGE.request("weekly", "")));
-    Screen run = console.open("/schedules").press("Run now");
+    Screen run = console.open("/schedules").press("Run now").keep();
     operator.schedules().runNow("default", "weekly", AUDIT);
     console.runDue(CHARGE, Outcome.applied("ok"));
     operator.flow().pause(PROVIDER, AUDIT);
@@ -272,7 +278,7 @@ class AppliedOnceTest {
   void cancellation_succeedsAlthoughTheJobsWereRetriedMeanwhile() {
     UUID job = console.run("order-1", "", WorkExit.retryBeforeEffect("http_503"));
     console.run("order-2", "", WorkExit.retryBeforeEffect("http_503"));
-    Screen page = console.open("/work/" + job);
+    Screen page = console.open("/work/" + job).keep();
     Screen list = console.open("/work?q=order-2*");
 
     failAgain();
@@ -303,7 +309,6 @@ class AppliedOnceTest {
   }
 
   @Test
-  @Tag("slow")
   void interruptedAction_saysHowFarItGot_andCanBeContinued() throws SQLException {
     console.insertSuspendedJobs(600);
     Screen.Form form =
@@ -313,11 +318,11 @@ class AppliedOnceTest {
             .confirmation();
     Screen interrupted;
     try (Connection lock = lock("ORDER BY work_id")) {
-      CompletableFuture<Screen> request = CompletableFuture.supplyAsync(form::send);
+      Supplier<Screen> request = form.start();
       console.awaitBlockedSession();
       console.sql(
           "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'");
-      interrupted = request.join();
+      interrupted = request.get();
       lock.rollback();
     }
 
@@ -327,29 +332,47 @@ class AppliedOnceTest {
   }
 
   @Test
-  @Tag("slow")
   void lockedJob_isNamed_andCostsTwoLockTimeouts() throws SQLException {
     console.insertSuspendedJobs(30);
     Screen preview =
         console.open("/work?state=needs_decision").press("Preview all matches", "action", "cancel");
     Set<String> waits = new HashSet<>();
-    CompletableFuture<Screen> request;
+    Screen result;
     try (Connection lock = lock("AND idempotency_key = 'suspended-7'")) {
-      request = CompletableFuture.supplyAsync(preview::confirm);
-      ConsoleFixture.await(
-          () -> {
-            waits.add(
-                console.query(
-                    "SELECT max(xact_start) FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'"));
-            return request.isDone();
-          });
+      Supplier<Screen> request = preview.confirmation().start();
+      AtomicBoolean isDone = new AtomicBoolean();
+      var observer =
+          CompletableFuture.runAsync(
+              () ->
+                  ConsoleFixture.await(
+                      () -> {
+                        waits.add(
+                            console.query(
+                                "SELECT max(xact_start) FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'"));
+                        return isDone.get();
+                      }));
+      result = request.get();
+      isDone.set(true);
+      observer.join();
       lock.rollback();
     }
 
-    assertThat(request.join().text())
+    assertThat(result.text())
         .contains("29 jobs changed. 1 job was left unchanged.", "Unchanged: suspended-7");
-    assertThat(request.join().html()).contains("notice bad");
+    assertThat(result.html()).contains("notice bad");
     assertThat(waits).filteredOn(Objects::nonNull).hasSize(2);
+  }
+
+  @Test
+  void bulkActionOnTooManyJobs_namesItsLimit() {
+    console.insertSuspendedJobs(12_600);
+
+    assertThat(
+            console
+                .open("/work?state=needs_decision")
+                .press("Preview all matches", "action", "cancel")
+                .notice())
+        .contains("12,600, of about 12,000 at most", "command line");
   }
 
   private Connection lock(String selection) throws SQLException {
@@ -367,11 +390,11 @@ class AppliedOnceTest {
   @Test
   void result_cannotBeMadeUp_orShownToAnotherUser() {
     String job = "/work/" + console.failedJob("order-1");
-    URI result = console.open(job).press("Preview", "action", "retry").confirm().response().uri();
+    URI result = URI.create(console.open(job).press("Preview", "action", "retry").confirm().url());
 
     assertThat(console.open(job + "?" + result.getRawQuery()).notice())
         .startsWith("Action applied.");
-    assertThat(console.get("anna", job + "?" + result.getRawQuery()).body())
+    assertThat(console.open("anna", job + "?" + result.getRawQuery()).text())
         .doesNotContain("Action applied");
     assertThat(console.open(job + "?done=1").notice()).isEmpty();
   }

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that searches and lists hide nothing that matches. */
+@Tag("slow")
 class HiddenRowsTest {
 
   private static final AuditInfo AUDIT = AuditInfo.reason("test");
@@ -60,16 +61,29 @@ class HiddenRowsTest {
   }
 
   @Test
+  void keyThatIsAlsoALabel_doesNotHideTheLabeledJob() {
+    enqueue(CHARGE.request("order-1", "").label("customer", "jo@example.com"));
+    console.runDue(CHARGE, Outcome.rejected("declined"));
+    console.run("jo@example.com", "", Outcome.applied("ok"));
+
+    assertThat(search("jo@example.com").keys()).containsExactly("jo@example.com", "order-1");
+  }
+
+  @Test
   void textThatIsNoKey_isStillSearched_andAMissHintsAtTheCase() {
     String reference = "r".repeat(230);
     console.run("a".repeat(30) + "1" + "b".repeat(30), "", Outcome.applied("ok", reference));
 
-    assertThat(search(reference).keys()).containsExactly("a".repeat(30) + "1" + "b".repeat(30));
+    Screen found = search(reference);
+    assertThat(found.keys()).containsExactly("a".repeat(30) + "1" + "b".repeat(30));
+    assertThat(found.page().locator(".job, .job a, .scroll").all())
+        .as("no part of the key is cut off")
+        .isNotEmpty()
+        .allMatch(box -> (Boolean) box.evaluate("box => box.scrollWidth <= box.clientWidth"));
     assertThat(search("Alice@Example.com").notice()).contains("No jobs match", "lowercase");
   }
 
   @Test
-  @Tag("slow")
   void linkWithACount_leadsToItsRows_behindManyNewerJobs() {
     enqueue(CHARGE.request("queued", ""));
     console
@@ -132,11 +146,10 @@ class HiddenRowsTest {
   }
 
   @Test
-  @Tag("slow")
   void manyConflicts_hideNoOther_andAreCountedAndPaged() {
     console.chargedTwice("order-1");
     console.reportStrangers(Stream.of("old_stranger"));
-    Screen early = console.open("/attention");
+    Screen early = console.open("/attention").keep();
     console.queue().reportOutcome(CHARGE, UUID.randomUUID(), "ch_lost", Outcome.applied("ok"));
     console.reportStrangers(IntStream.range(0, 1_005).mapToObj(i -> "checkout_" + i));
 
@@ -164,17 +177,18 @@ class HiddenRowsTest {
     console.operator().schedules().pause("default", "subscription-1342", AUDIT);
     console.operator().schedules().runNow("default", "subscription-137", AUDIT);
     console.runDue(CHARGE, Outcome.applied("ok"));
-    Screen all = console.open("/schedules");
+    Screen all = console.open("/schedules").keep();
 
-    assertThat(names(all.press("Filter", "search", "subscription-13")))
+    assertThat(all.press("Filter", "search", "subscription-13").rows())
         .startsWith("subscription-13")
         .hasSize(100);
-    assertThat(names(all.click("Next page"))).hasSize(6);
-    assertThat(names(all.press("Filter", "search", "1399"))).containsExactly("subscription-1399");
-    assertThat(names(all.press("Filter", "status", "paused"))).containsExactly("subscription-1342");
-    assertThat(names(all.press("Filter", "search", "subscription-137@example.com")))
+    assertThat(all.click("Next page").rows()).hasSize(6);
+    assertThat(all.press("Filter", "search", "1399").rows()).containsExactly("subscription-1399");
+    assertThat(all.press("Filter", "search", "", "status", "paused").rows())
+        .containsExactly("subscription-1342");
+    assertThat(all.press("Filter", "status", "", "search", "subscription-137@example.com").rows())
         .containsExactly("subscription-137");
-    assertThat(console.get("anna", "/schedules?search=subscription-137@example.com").body())
+    assertThat(console.open("anna", "/schedules?search=subscription-137@example.com").text())
         .contains("No schedules found");
   }
 
@@ -183,16 +197,7 @@ class HiddenRowsTest {
     console.queue().schedule(Schedule.every(Duration.ofDays(30), request).startingAt(start));
   }
 
-  private static List<String> names(Screen page) {
-    return Pattern.compile("<th scope=\"row\">([^<]*)")
-        .matcher(page.html())
-        .results()
-        .map(name -> name.group(1))
-        .toList();
-  }
-
   @Test
-  @Tag("slow")
   void failingCalls_haveANextPage() {
     IntStream.range(0, 103).forEach(i -> enqueue(Incident.PAYOUT.request("payout-" + i, "paid")));
     Worker.Builder worker = Worker.builder(console.queue()).register(new Incident().definition());
@@ -204,7 +209,7 @@ class HiddenRowsTest {
 
     Screen last = console.open("/attention").click("103 calls").click("Next page");
 
-    assertThat(last.html().split("<th scope=\"row\">", -1)).hasSize(4);
+    assertThat(last.rows()).hasSize(3);
   }
 
   @Test
@@ -214,8 +219,8 @@ class HiddenRowsTest {
     IntStream.range(0, 30).forEach(i -> enqueue(CHARGE.request("alice-" + i, "")));
     console.queue().schedule(Schedule.every(Duration.ofDays(7), CHARGE.request("alice-plan", "")));
     Screen byLabel = console.open("/work/" + job).click("customer: alice@example.com");
-    Screen preview = byLabel.press("Preview all matches", "action", "cancel");
-    Screen schedules = console.open("/schedules").press("Filter", "search", "alice");
+    Screen preview = byLabel.press("Preview all matches", "action", "cancel").keep();
+    Screen schedules = console.open("/schedules").press("Filter", "search", "alice").keep();
 
     assertThat(byLabel.keys()).containsExactly("alice-order");
     for (Screen page :
@@ -228,8 +233,8 @@ class HiddenRowsTest {
             console.open("/work").press("Find", "scope", "alice-shop", "ref", "alice"),
             schedules,
             schedules.press("Pause").confirm())) {
-      assertThat(page.response().statusCode()).isEqualTo(200);
-      assertThat(page.response().uri().toString()).doesNotContain("alice");
+      assertThat(page.status()).isEqualTo(200);
+      assertThat(page.url()).doesNotContain("alice");
       assertThat(page.html())
           .doesNotContainPattern("(href|action)=\"[^\"]*alice")
           .doesNotContain("method=\"get\"");

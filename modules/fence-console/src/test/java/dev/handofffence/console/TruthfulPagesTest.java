@@ -22,9 +22,11 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests that pages, previews and refusals say what is true, and keep what the user has entered. */
+@Tag("slow")
 class TruthfulPagesTest {
 
   private static final AuditInfo AUDIT = AuditInfo.reason("test");
@@ -70,7 +72,7 @@ class TruthfulPagesTest {
   @Test
   void reschedule_refusesThePast_andShowsBothTimes() {
     var request = CHARGE.request("order-1", "").runAt(Instant.parse("2090-01-20T09:00:00Z"));
-    Screen job = console.open("/work/" + console.queue().enqueueAndCommit(request).workId());
+    Screen job = console.open("/work/" + console.queue().enqueueAndCommit(request).workId()).keep();
 
     for (Screen refused :
         List.of(
@@ -79,8 +81,8 @@ class TruthfulPagesTest {
                 .open("/work")
                 .previewRows("action", "reschedule", "runAt", "2020-01-20T09:00"))) {
       assertThat(refused.notice()).contains("is in the past");
-      assertThat(refused.html())
-          .contains("value=\"2020-01-20T09:00\"", "value=\"reschedule\" required checked");
+      assertThat(refused.value("runAt")).isEqualTo("2020-01-20T09:00");
+      assertThat(refused.value("action")).isEqualTo("reschedule");
     }
     Screen preview = job.press("Preview", "action", "reschedule", "runAt", "2091-02-03T10:00");
     assertThat(preview.text()).contains("Currently due at 2090-01-20", "2091-02-03");
@@ -102,7 +104,7 @@ class TruthfulPagesTest {
   @Test
   void refusals_addressTheOperator_andNameTheirJobs() {
     var request = CHARGE.request("order-1", "").deadline(Instant.now().plus(Duration.ofHours(1)));
-    Screen job = console.open("/work/" + console.queue().enqueueAndCommit(request).workId());
+    Screen job = console.open("/work/" + console.queue().enqueueAndCommit(request).workId()).keep();
     assertThat(job.press("Preview", "action", "reschedule", "runAt", "2090-01-01T00:00").notice())
         .contains("would start after its deadline")
         .doesNotContain("executor", "has passed");
@@ -125,29 +127,43 @@ class TruthfulPagesTest {
   }
 
   @Test
+  void bulkFinding_asksForNoFieldThatItsFormLacks() {
+    console.ambiguousJob("order-1");
+    console.ambiguousJob("order-2");
+
+    Screen preview = console.open("/work").previewRows("action", "applied");
+
+    assertThat(preview.text())
+        .contains("2 jobs would change", "record the outcome of that job alone")
+        .doesNotContainIgnoringCase("go back and");
+  }
+
+  @Test
   void refusedForm_keepsItsInput_orLinksToItsPage() {
     String job = "/work/" + console.failedJob("order-1");
-    assertThat(console.open("/work").previewRows("action", "reschedule").html())
-        .contains("enter the new start time", "aria-label=\"Select order-1\" checked");
-    assertThat(
-            console
-                .open("/providers")
-                .press("Set limit", "jobs", "provider:charge-card", "rate", "300")
-                .html())
-        .contains(
-            "Choose the period",
-            "name=\"rate\" value=\"300\"",
-            "value=\"provider:charge-card\" selected");
-    assertThat(
-            console
-                .open(job)
-                .press("Preview", "action", "retry", "token", "of-an-earlier-process")
-                .click("Start again")
-                .text())
+    Screen list = console.open("/work").previewRows("action", "reschedule");
+    assertThat(list.notice()).contains("enter the new start time");
+    assertThat(list.page().getByLabel("Select order-1").isChecked()).isTrue();
+
+    Screen limit =
+        console
+            .open("/providers")
+            .press("Set limit", "jobs", "provider:charge-card", "rate", "300");
+    assertThat(limit.notice()).contains("Choose the period");
+    assertThat(limit.value("rate")).isEqualTo("300");
+    assertThat(limit.value("jobs")).isEqualTo("provider:charge-card");
+
+    Screen stale = console.open(job);
+    stale
+        .page()
+        .locator(".actions [name=token]")
+        .evaluate("token => token.value = 'of-an-earlier-process'");
+    assertThat(stale.press("Preview", "action", "retry").click("Start again").text())
         .contains("charge-card order-1");
 
     Screen.Form form = console.open(job).press("Preview", "action", "retry").confirmation();
-    form.fields().put("reason", "   ");
+    assertThat(form.enter("reason", "   ").refusedField()).isEqualTo("reason");
+    form.button().evaluate("button => button.form.noValidate = true");
     Screen again = form.send();
     assertThat(again.notice()).contains("Enter a reason");
     assertThat(again.confirm().notice()).startsWith("Action applied.");
@@ -201,7 +217,7 @@ class TruthfulPagesTest {
     var contract = CHARGE.provider(Provider.named("bank").limit(limit));
     console.queue().enqueueAndCommit(contract.request("order-1", ""));
     console.runDue(contract, Outcome.applied("ok"));
-    Screen page = console.open("/providers");
+    Screen page = console.open("/providers").keep();
 
     assertThat(
             page.press("Set limit", "jobs", "provider:bank", "rate", "300", "seconds", "60").text())
@@ -265,7 +281,7 @@ class TruthfulPagesTest {
     String job = "/work/" + console.queue().enqueueAndCommit(CHARGE.request("payout", "")).workId();
     console.sql("UPDATE durable.server SET timeline = 0");
     for (String path : List.of("/", "/attention", "/store")) {
-      assertThat(console.get("vera", path).body())
+      assertThat(console.open("vera", path).text())
           .contains("has not been recorded yet")
           .doesNotContain("Check that the application is up");
     }
@@ -274,7 +290,7 @@ class TruthfulPagesTest {
     assertThat(console.open(job).text())
         .contains("Release all such jobs", "will suspend it")
         .doesNotContain("No decision is needed", "free worker");
-    assertThat(console.get("vera", "/store").body())
+    assertThat(console.open("vera", "/store").html())
         .contains(
             "What still waits",
             operator.failovers().list().get(0).reportFrom().orElseThrow().toString())
