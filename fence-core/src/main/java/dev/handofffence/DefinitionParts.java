@@ -1,7 +1,10 @@
 package dev.handofffence;
 
+import java.time.Duration;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * The contents of a {@link WorkDefinition}, for the library's own modules. Applications do not need
@@ -52,6 +55,38 @@ public sealed interface DefinitionParts<P, R> permits DefaultWorkDefinition {
    * @param scope the scope of the job
    */
   Optional<String> accountOf(String scope);
+
+  /**
+   * {@return the settings of {@code sendBatch}, if any} The {@link #executor} of such a definition
+   * sends batches of one.
+   */
+  Optional<Batching<P, R>> batching();
+
+  /**
+   * How a worker sends several jobs in one call.
+   *
+   * @param <P> the payload type
+   * @param <R> the result type
+   */
+  @Provisional
+  sealed interface Batching<P, R> permits DefaultWorkDefinition.DefaultBatching {
+
+    /** {@return the most members of a batch} */
+    int maxSize();
+
+    /** {@return how long a background worker waits for more jobs} */
+    Duration gatherTime();
+
+    /**
+     * {@return an executor that runs only the handoff} If the job may send, its exit is ambiguous.
+     *
+     * @param onPrepared receives the value of the authorization if the job may send
+     */
+    WorkExecutor<P, R> handOff(Consumer<Object> onPrepared);
+
+    /** {@return the call, which takes the members with the values of their authorizations} */
+    WorkDefinition.BatchCall<Map<Work<P, R>, Object>, P, R> call();
+  }
 
   /** {@return the reconciler, if any} */
   Optional<WorkReconciler<P, R>> reconciler();

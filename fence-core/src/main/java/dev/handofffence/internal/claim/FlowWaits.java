@@ -240,6 +240,11 @@ public final class FlowWaits {
     }
   }
 
+  /** Makes this worker skip a partition until a {@link System#nanoTime}, as if it were paused. */
+  public void skipUntil(Partition partition, long time) {
+    waitUntil.put(new Paused(partition.contractKey(), partition.scopeKey()), time);
+  }
+
   /** Whether a claim should skip the partition. */
   public boolean isWaiting(Partition partition) {
     return !waitUntil.isEmpty()

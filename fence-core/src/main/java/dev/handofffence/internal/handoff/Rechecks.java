@@ -1,12 +1,19 @@
 package dev.handofffence.internal.handoff;
 
+import static java.util.stream.Collectors.toMap;
+
 import dev.handofffence.Problem;
+import dev.handofffence.internal.handoff.RecheckSql.Prepared;
 import dev.handofffence.internal.jdbc.AutocommitConnection;
+import dev.handofffence.internal.jdbc.SqlFunction;
 import dev.handofffence.internal.log.Failures;
 import dev.handofffence.internal.store.Claim;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.thread.Threads;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
@@ -49,7 +56,30 @@ public final class Rechecks {
    * Problem#STORE_UNAVAILABLE}.
    */
   public Optional<Problem> refusal(Claim claim, long handoffId, BooleanSupplier keepsWaiting) {
-    Question question = new Question(claim, handoffId, keepsWaiting);
+    return ask(claim, c -> RecheckSql.refusal(c, store, claim, handoffId), keepsWaiting)
+        .orElse(Optional.of(Problem.STORE_UNAVAILABLE));
+  }
+
+  /**
+   * Like {@link #refusal}, for the members of a batch. The result has only those that may not send.
+   * If they are paused, their problem is {@link Problem#BATCH_STOPPED}.
+   */
+  public Map<Claim, Problem> refusals(
+      List<Invocation> members, String contract, long contractKey, BooleanSupplier keepsWaiting) {
+    List<Prepared> jobs =
+        members.stream()
+            .map(m -> new Prepared(m.claim(), Objects.requireNonNull(m.window()).handoffId()))
+            .toList();
+    SqlFunction<Map<Claim, Problem>> query =
+        c -> RecheckSql.refusalsOfBatch(c, store, jobs, contract, contractKey);
+    return ask(jobs.get(0).claim(), query, keepsWaiting)
+        .orElseGet(
+            () -> jobs.stream().collect(toMap(Prepared::claim, job -> Problem.STORE_UNAVAILABLE)));
+  }
+
+  /** Returns the store's answer, or empty if the caller has stopped waiting. */
+  private <T> Optional<T> ask(Claim claim, SqlFunction<T> query, BooleanSupplier keepsWaiting) {
+    Question<T> question = new Question<>(claim, query, keepsWaiting);
     while (keepsWaiting.getAsBoolean()) {
       if (!question.isAsked) {
         question.isAsked = true;
@@ -59,22 +89,22 @@ public final class Rechecks {
         return question.answer;
       }
     }
-    return Optional.of(Problem.STORE_UNAVAILABLE);
+    return Optional.empty();
   }
 
-  private final class Question {
+  private final class Question<T> {
 
     final CountDownLatch answered = new CountDownLatch(1);
-    volatile Optional<Problem> answer = Optional.of(Problem.STORE_UNAVAILABLE);
+    volatile Optional<T> answer = Optional.empty();
     volatile boolean isAsked;
 
     private final Claim claim;
-    private final long handoffId;
+    private final SqlFunction<T> query;
     private final BooleanSupplier isAwaited;
 
-    Question(Claim claim, long handoffId, BooleanSupplier isAwaited) {
+    Question(Claim claim, SqlFunction<T> query, BooleanSupplier isAwaited) {
       this.claim = claim;
-      this.handoffId = handoffId;
+      this.query = query;
       this.isAwaited = isAwaited;
     }
 
@@ -87,9 +117,7 @@ public final class Rechecks {
             AutocommitConnection.withAnyIsolation(
                 runtime,
                 "Checking a delayed send",
-                connection ->
-                    new NetworkTimeout()
-                        .execute(connection, c -> RecheckSql.refusal(c, store, claim, handoffId)));
+                connection -> Optional.of(new NetworkTimeout().execute(connection, query)));
         answered.countDown();
       } catch (RuntimeException e) {
         LOG.debug(

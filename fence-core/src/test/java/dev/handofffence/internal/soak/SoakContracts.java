@@ -13,9 +13,9 @@ import java.time.Duration;
 import java.util.Locale;
 
 /**
- * Defines the soak test's contracts: one per provider safety, with short leases and retry delays.
- * Each simulated deployment changes the retry policy and lease duration, and writes payloads that
- * earlier deployments cannot decode.
+ * Defines the soak test's contracts: one per provider safety and one for batches, with short leases
+ * and retry delays. Each simulated deployment changes the retry policy and lease duration, and
+ * writes payloads that earlier deployments cannot decode.
  */
 final class SoakContracts {
 
@@ -24,22 +24,30 @@ final class SoakContracts {
           .limit(Limit.concurrency(6).andRate(20, Duration.ofSeconds(1)))
           .limitPerScope(Limit.concurrency(3));
 
+  static final String BATCH = "soak.batch";
+
   private SoakContracts() {}
+
+  static WorkContract<String, String> batchContract(int deployment) {
+    return contract(BATCH, ProviderSafety.RECONCILE_BEFORE_RETRY, deployment)
+        .sendTimeLimit(Duration.ofSeconds(2));
+  }
+
+  private static WorkContract<String, String> contract(
+      String name, ProviderSafety safety, int deployment) {
+    return Declarations.withWindow(
+            WorkContract.of(name, new Payload(deployment), PayloadCodecs.text(), safety))
+        .retryPolicy(
+            RetryPolicy.maxAttempts(5 + deployment % 3)
+                .backoff(Duration.ofMillis(20), Duration.ofMillis(500))
+                .maxAge(Duration.ofSeconds(90)))
+        .timeout(Duration.ofSeconds(10))
+        .leaseDuration(Duration.ofMillis(800 + 200 * (deployment % 2)));
+  }
 
   static WorkContract<String, String> testContract(ProviderSafety safety, int deployment) {
     WorkContract<String, String> contract =
-        Declarations.withWindow(
-                WorkContract.of(
-                    "soak." + safety.name().toLowerCase(Locale.ROOT),
-                    new Payload(deployment),
-                    PayloadCodecs.text(),
-                    safety))
-            .retryPolicy(
-                RetryPolicy.maxAttempts(5 + deployment % 3)
-                    .backoff(Duration.ofMillis(20), Duration.ofMillis(500))
-                    .maxAge(Duration.ofSeconds(90)))
-            .timeout(Duration.ofSeconds(10))
-            .leaseDuration(Duration.ofMillis(800 + 200 * (deployment % 2)));
+        contract("soak." + safety.name().toLowerCase(Locale.ROOT), safety, deployment);
     return switch (safety) {
       case IDEMPOTENT -> contract;
       case PROVIDER_KEYED -> contract.provider(LIMITED_PROVIDER);

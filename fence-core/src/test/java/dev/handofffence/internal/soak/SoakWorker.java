@@ -80,10 +80,14 @@ final class SoakWorker {
             .storeId(store.storeId())
             .epoch(store.epoch())
             .build();
+    var ofBatches =
+        new ErraticExecutor(
+            SoakContracts.batchContract(deployment), application, provider, faults, seed);
     return Worker.builder(queue)
         .dispatcher(faults.withFaults(connections(DurableDatabase.DISPATCHER)))
         .threadPool(faults.withFaults(Executors.newCachedThreadPool()))
         .concurrency(CONCURRENCY)
+        .register(new ErraticBatch(ofBatches).definition())
         .register(
             Arrays.stream(ProviderSafety.values())
                 .map(safety -> SoakContracts.testContract(safety, deployment))

@@ -50,9 +50,21 @@ final class Traffic {
             context.randomScope(random),
             Stream.generate(this::request).limit(1 + random.nextInt(MAX_BATCH_SIZE)).toList());
       }
+      endCooldownOfBatches(context);
       Retries.pause(100);
     }
     return requestCount;
+  }
+
+  /** A contract with batches has the default circuit, whose cooldown would take up the run. */
+  static void endCooldownOfBatches(SoakContext context) {
+    Retries.retry(
+        () -> {
+          context.database.execute(
+              "UPDATE durable.provider_state SET open_until = now() WHERE open_until > now() AND provider = '%s'"
+                  .formatted(SoakContracts.BATCH));
+          return true;
+        });
   }
 
   private int unfinishedJobs() {
@@ -63,11 +75,12 @@ final class Traffic {
 
   private WorkRequest<String, String> request() {
     String name = "job-" + ++requestCount;
-    ProviderSafety safety = SAFETIES.get(random.nextInt(SAFETIES.size()));
-    WorkRequest<String, String> request =
-        SoakContracts.testContract(safety, context.deployment())
-            .request(name, name)
-            .priority(random.nextInt(10));
+    int kind = random.nextInt(SAFETIES.size() + 1);
+    var contract =
+        kind < SAFETIES.size()
+            ? SoakContracts.testContract(SAFETIES.get(kind), context.deployment())
+            : SoakContracts.batchContract(context.deployment());
+    WorkRequest<String, String> request = contract.request(name, name).priority(random.nextInt(10));
     return switch (random.nextInt(10)) {
       case 0 -> request.delay(Duration.ofMillis(random.nextInt(20_000)));
       case 1 -> request.deadline(Instant.now().plusMillis(random.nextInt(5_000)));

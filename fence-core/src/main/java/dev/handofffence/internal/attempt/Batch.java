@@ -1,0 +1,329 @@
+package dev.handofffence.internal.attempt;
+
+import static java.util.Objects.requireNonNull;
+
+import dev.handofffence.CancellationSource;
+import dev.handofffence.CancellationToken;
+import dev.handofffence.DefinitionParts.Batching;
+import dev.handofffence.Problem;
+import dev.handofffence.Work;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkExecutor;
+import dev.handofffence.WorkExit;
+import dev.handofffence.WorkListener;
+import dev.handofffence.WorkState;
+import dev.handofffence.internal.handoff.Invocation;
+import dev.handofffence.internal.handoff.InvocationBinder;
+import dev.handofffence.internal.handoff.Rechecks;
+import dev.handofffence.internal.handoff.SharedSend;
+import dev.handofffence.internal.lifecycle.Exit;
+import dev.handofffence.internal.log.ApplicationError;
+import dev.handofffence.internal.loop.BoundScope;
+import dev.handofffence.internal.loop.Registration;
+import dev.handofffence.internal.loop.WorkerConfig;
+import dev.handofffence.internal.store.Claim;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs the attempts of {@code sendBatch} on one thread: an ordinary handoff for each, one recheck
+ * for all, and one provider call (protocol section 8).
+ *
+ * <p>An attempt whose handoff has committed is a <em>member</em>. Until the call begins, any thread
+ * can make a member <em>leave</em>, which ends it as not sent. So a handoff that hangs does not
+ * turn the members before it into unknown effects.
+ */
+final class Batch<P, R> {
+
+  /** The listener learns of an attempt only when its exit is known; see {@link Member#end}. */
+  private static final WorkListener SILENT = new WorkListener() {};
+
+  private static final String CLOSED = "batch_closed";
+
+  private final Registration<P, R> registration;
+  private final WorkContract<P, R> contract;
+  private final Batching<P, R> batching;
+  private final WorkerConfig config;
+  private final Invoker invoker;
+  private final InvocationBinder binder;
+  private final Rechecks rechecks;
+  private final Exits exits;
+
+  /** How long a member can wait for the call. Its attempt must not time out before that. */
+  private final long maxWaitNanos;
+
+  /** In the order of their handoffs. Guarded by this. */
+  private final Set<Member> members = new LinkedHashSet<>();
+
+  /** Whether the call has begun, so that no member can leave. Guarded by this. */
+  private boolean isCalled;
+
+  Batch(
+      Registration<P, R> registration,
+      WorkerConfig config,
+      Invoker invoker,
+      InvocationBinder binder,
+      Rechecks rechecks,
+      Exits exits) {
+    this.registration = registration;
+    this.contract = registration.contract();
+    this.batching = registration.parts().batching().orElseThrow();
+    this.config = config;
+    this.invoker = invoker;
+    this.binder = binder;
+    this.rechecks = rechecks;
+    this.exits = exits;
+    this.maxWaitNanos =
+        Math.min(contract.sendTimeLimit().toNanos(), contract.timeout().toNanos() / 2);
+  }
+
+  /**
+   * An attempt from the start of its handoff. Its outcome is ambiguous until a step knows better.
+   */
+  private final class Member {
+    final Attempt attempt;
+    final long waitedForStart;
+    @Nullable RunningWork<P, R> work;
+    @Nullable Object authorized;
+    @Nullable WorkExit<R> answer;
+
+    /** The code of the store's reason why this member may not send. */
+    volatile @Nullable String refusal;
+
+    Member(Attempt attempt) {
+      this.attempt = attempt;
+      this.waitedForStart = attempt.nanosSinceClaim();
+    }
+
+    RunningWork<P, R> work() {
+      return requireNonNull(work);
+    }
+
+    /** Queues the outcome. Listeners expect no other attempt between a start and its end. */
+    void end() {
+      attempt.setRunning(false);
+      if (attempt.ending().wasExecutorCalled()) {
+        attempt.event().runWithMdc(this::tellListener);
+      }
+      attempt.owner().queueOutcome(attempt);
+    }
+
+    private void tellListener() {
+      long waited = attempt.work().waitedNanos() + waitedForStart;
+      long elapsed = attempt.nanosSinceClaim() - waitedForStart;
+      config.listener().onAttemptStarted(attempt.event(WorkState.LEASED, null, waited));
+      config.listener().onAttemptFinished(attempt.outcomeEvent(WorkState.LEASED, elapsed));
+    }
+  }
+
+  void run(Attempt leader, BatchIntake intake) {
+    long closesAt = System.nanoTime() + maxWaitNanos / 2;
+    try (CancellationSource overdue = new CancellationSource()) {
+      // By then, every member has expired, except one whose handoff is still running.
+      CancellationToken timer = overdue.cancelAfter(Duration.ofNanos(maxWaitNanos * 3 / 2)).token();
+      CancellationToken.Registration unused = timer.onCancel(() -> close(intake));
+      Attempt next = leader;
+      while (next != null) {
+        handOff(new Member(next));
+        next = closesAt - System.nanoTime() > 0 ? intake.next() : null;
+      }
+      close(intake);
+      members().stream().findFirst().ifPresent(first -> send(first.work()));
+    } finally {
+      intake.close(Exit.REQUEUED, CLOSED);
+      takeMembers().forEach(Member::end);
+    }
+  }
+
+  private void handOff(Member member) {
+    Attempt attempt = member.attempt;
+    WorkExecutor<P, R> executor =
+        job -> {
+          member.work = (RunningWork<P, R>) job;
+          return batching.handOff(value -> member.authorized = value).execute(job);
+        };
+    attempt.setRunning(true);
+    try {
+      attempt.event().runWithMdc(() -> invoker.invoke(attempt, registration, executor, SILENT));
+    } finally {
+      if (member.authorized == null) {
+        member.end();
+      } else {
+        join(member);
+      }
+    }
+  }
+
+  private void join(Member member) {
+    synchronized (this) {
+      members.add(member);
+    }
+    CancellationToken.Registration unused =
+        member.attempt.token().onCancel(() -> refuse(member, SharedSend.CANCELED));
+  }
+
+  /** Starts no more handoffs, and makes the members leave that have waited too long. */
+  private void close(BatchIntake intake) {
+    intake.close(Exit.REQUEUED, CLOSED);
+    for (Member member : members()) {
+      if (member.work().invocation.nanosSinceHandoff() >= maxWaitNanos) {
+        refuse(member, SharedSend.EXPIRED);
+      }
+    }
+  }
+
+  private void refuse(Member member, String code) {
+    leave(member, attempt -> Exits.applyRefusal(attempt, code));
+  }
+
+  /** Ends a member that has not sent. Does nothing once the call has begun. */
+  private void leave(Member member, Consumer<Attempt> setOutcome) {
+    synchronized (this) {
+      if (isCalled || !members.remove(member)) {
+        return;
+      }
+    }
+    setOutcome.accept(member.attempt);
+    member.end();
+  }
+
+  private synchronized List<Member> members() {
+    return List.copyOf(members);
+  }
+
+  /** Returns the members, none of which can leave from now on. */
+  private synchronized List<Member> takeMembers() {
+    isCalled = true;
+    return members();
+  }
+
+  private void send(RunningWork<P, R> first) {
+    BoundScope scope;
+    try {
+      leaveIfAccountChanged(registration.destination(first.scope()));
+      scope = first.bindScope();
+    } catch (Throwable e) {
+      members().forEach(m -> leave(m, a -> a.ending().set(Exit.UNAVAILABLE, "scope_unavailable")));
+      return;
+    }
+    var limits =
+        new Invocation.Limits(
+            contract.sendTimeLimit(),
+            contract.providerSafety(),
+            this::isCurrentAt,
+            (unused, keepsWaiting) -> recheck(first.attempt, keepsWaiting));
+    var send = new SharedSend(binder.prepare(first.attempt.claim(), limits), first.invocation);
+    try (scope;
+        CancellationSource leaseLoss = new CancellationSource()) {
+      WorkExit<R> ofAll = send.call(() -> call(leaseLoss), leaseLoss.token(), this::failAll);
+      takeMembers().forEach(member -> setOutcome(member, send, ofAll));
+    }
+  }
+
+  /** A permit names its account, so a member that was claimed for another must be claimed again. */
+  private void leaveIfAccountChanged(String destination) {
+    for (Member member : members()) {
+      if (!destination.equals(member.attempt.work().declaration().destination())) {
+        leave(member, attempt -> attempt.ending().set(Exit.POSTPONED, "account_changed"));
+      }
+    }
+  }
+
+  /** A file cannot be changed once it is built, so during the call it needs every member. */
+  private synchronized boolean isCurrentAt(long now) {
+    return !members.isEmpty()
+        && (!isCalled || members.stream().allMatch(each -> Invoker.isCurrent(each.attempt, now)));
+  }
+
+  /** Makes the members leave that the store refuses. If they no longer can, stops the batch. */
+  private Optional<Problem> recheck(Attempt first, BooleanSupplier keepsWaiting) {
+    List<Member> asked = members();
+    List<Invocation> handoffs = asked.stream().map(each -> each.work().invocation).toList();
+    Map<Claim, Problem> refusals =
+        asked.isEmpty()
+            ? Map.of()
+            : rechecks.refusals(handoffs, contract.name(), first.contractRow().key(), keepsWaiting);
+    for (Member member : asked) {
+      Problem problem = refusals.get(member.attempt.claim());
+      if (problem != null) {
+        member.refusal = problem.code();
+        refuse(member, problem.code());
+      }
+    }
+    boolean isStopped = members().stream().anyMatch(each -> each.refusal != null);
+    return isStopped ? Optional.of(Problem.BATCH_STOPPED) : Optional.empty();
+  }
+
+  /** Calls the application, and returns the exit of the members for which it has no answer. */
+  private WorkExit<R> call(CancellationSource leaseLoss) throws Exception {
+    long now = System.nanoTime();
+    members().stream()
+        .filter(each -> !Invoker.isCurrent(each.attempt, now))
+        .forEach(each -> refuse(each, SharedSend.CANCELED));
+    List<Member> sent = takeMembers();
+    Map<Work<P, R>, Object> values = new LinkedHashMap<>();
+    for (Member member : sent) {
+      values.put(member.work(), requireNonNull(member.authorized));
+      // A job whose lease has ended can be looked up, so its request must not go on.
+      CancellationToken.Registration unused =
+          member.attempt.leaseToken().onCancel(leaseLoss::cancel);
+    }
+    if (!sent.isEmpty()) {
+      var answers = batching.call().call(Collections.unmodifiableMap(values));
+      requireNonNull(answers, "The call of sendBatch() returned null instead of a function");
+      sent.forEach(member -> member.answer = answerOf(member, answers));
+    }
+    return WorkExit.ambiguous("no_exit");
+  }
+
+  private @Nullable WorkExit<R> answerOf(
+      Member member, Function<Work<P, R>, @Nullable WorkExit<R>> answers) {
+    try {
+      return answers.apply(member.work());
+    } catch (RuntimeException e) {
+      member.attempt.failed(e);
+      return SharedSend.exitOf(e);
+    }
+  }
+
+  private void failAll(Throwable thrown) {
+    ApplicationError redacted = config.redact(thrown);
+    takeMembers().forEach(each -> each.attempt.failed(thrown, redacted));
+  }
+
+  private void setOutcome(Member member, SharedSend send, WorkExit<R> ofAll) {
+    Attempt attempt = member.attempt;
+    WorkExit<R> given = member.answer == null ? ofAll : member.answer;
+    given.explanation().ifPresent(attempt::explain);
+    WorkExit<R> exit = send.correct(given);
+    String refusal = send.refusal();
+    if (refusal != null && exit.kind() == WorkExit.Kind.RETRY_BEFORE_EFFECT) {
+      Exits.applyRefusal(attempt, reasonOf(member, refusal));
+    } else {
+      exits.applyExit(member.work(), contract, exit);
+    }
+    attempt.ending().error().ifPresent(error -> invoker.log(attempt, error, refusal != null));
+  }
+
+  /** Returns why a member was not sent. Another member's cancellation is not its own. */
+  private String reasonOf(Member member, String refusalOfBatch) {
+    String own = member.refusal;
+    if (own != null) {
+      return own;
+    }
+    boolean isOfAnother =
+        refusalOfBatch.equals(SharedSend.CANCELED)
+            && Invoker.isCurrent(member.attempt, System.nanoTime());
+    return isOfAnother ? Problem.BATCH_STOPPED.code() : refusalOfBatch;
+  }
+}

@@ -1,0 +1,67 @@
+package dev.handofffence.failover;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.handofffence.Problem;
+import dev.handofffence.batch.Payouts;
+import dev.handofffence.fixture.Background;
+import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.worker.Worker;
+import java.time.Duration;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Promotes a standby that lacks half of a batch's handoffs, and judges by the bank's books. */
+@Tag("slow")
+class BatchFailoverTest extends ReplicatedStore {
+
+  private final Payouts payouts = new Payouts();
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void failover_paysEachMemberOnce(boolean isDuringTheUpload) {
+    sql(primary, Payouts.SELLERS + ";" + Payouts.ADD_SELLERS);
+    payouts.contract = payouts.contract.leaseDuration(Duration.ofMinutes(2));
+    payouts.enqueue(merchant.queue, 20);
+    payouts.atAuthorization(11, key -> cutReplication());
+    Runnable failOver =
+        () -> {
+          payouts.bank.duringUpload = () -> {};
+          payouts.bank.beforeSendCheck = () -> {};
+          primary.crash();
+          standby.promote();
+        };
+    if (isDuringTheUpload) {
+      payouts.bank.duringUpload = () -> Background.run(failOver).join();
+    } else {
+      payouts.bank.beforeSendCheck = () -> Background.run(failOver).join();
+    }
+
+    try (Worker worker =
+        Worker.builder(merchant.queue)
+            .dispatcher(dataSource(DurableDatabase.DISPATCHER))
+            .register(payouts.definition())
+            .start()) {
+      awaitProblem(worker, Problem.FAILOVER_DETECTED);
+      await()
+          .atMost(Merchant.TIMEOUT)
+          .pollInterval(Duration.ofMillis(500))
+          .until(
+              () -> {
+                sql(standby, Merchant.RECONCILE_NOW);
+                return sql(standby, "SELECT count(*) FROM durable.dispatch").equals("0");
+              });
+    }
+
+    assertThat(payouts.audit()).isEqualTo(Map.of("SUCCEEDED/YES", 20L));
+    if (isDuringTheUpload) {
+      assertThat(payouts.bank.files).containsExactly(20);
+    } else {
+      assertThat(sql(standby, "SELECT string_agg(DISTINCT code, ' ') FROM durable.work_history"))
+          .contains(Problem.HANDOFF_NOT_COMMITTED.code(), Problem.BATCH_STOPPED.code());
+    }
+  }
+}
