@@ -143,6 +143,17 @@ class ReportReleaseTest {
   }
 
   @Test
+  void futureJobInAnIgnoredLine_isReported_althoughItNeedsNoRelease() {
+    shop.enqueue("later", request -> request.delay(Duration.ofDays(7)));
+    loseAPayout();
+    SettlementLine ignored =
+        SettlementLine.ignored("B7").providerKey(shop.work("later").providerKey());
+
+    assertThat(release(apply(line("lost"), ignored)).refused())
+        .isEqualTo(Map.of(Problem.LINE_IGNORED, 1L));
+  }
+
+  @Test
   void ignoredLineWithAKnownReference_keepsItsJobUnknown() {
     shop.attempt("declined", Reply.DECLINE);
     loseAPayout();

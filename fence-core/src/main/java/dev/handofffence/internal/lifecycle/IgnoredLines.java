@@ -1,7 +1,5 @@
 package dev.handofffence.internal.lifecycle;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import dev.handofffence.internal.ledger.Fact;
 import dev.handofffence.internal.ledger.Permit;
 import java.util.Arrays;
@@ -40,8 +38,11 @@ public final class IgnoredLines {
     return Arrays.binarySearch(digests, digest(id)) >= 0;
   }
 
+  /** FNV-1a, because the 32 bits of a string's hash code would collide in a large report. */
   private static long digest(String id) {
-    return UUID.nameUUIDFromBytes(id.getBytes(UTF_8)).getLeastSignificantBits();
+    return id.chars()
+        .asLongStream()
+        .reduce(0xCBF29CE484222325L, (hash, c) -> (hash ^ c) * 0x100000001B3L);
   }
 
   /** Collects the lines of one report. */

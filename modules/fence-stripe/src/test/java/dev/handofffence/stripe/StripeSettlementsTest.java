@@ -175,6 +175,16 @@ class StripeSettlementsTest extends StripeFixture {
   }
 
   @Test
+  void failedRefund_ofAContractWithoutAmounts_hasNoEffect() throws IOException {
+    refund(() -> stripe.nextStatus("pending"));
+    stripe.update("re_1", "failed");
+    row("refund", "re_1", "pi_1", "card", "-19.99,usd,-19.99,usd");
+
+    assertThat(check(HEADER + AMOUNTS + "\n" + String.join("\n", rows)).agrees()).isTrue();
+    assertJob(REFUND, WorkState.FAILED, Effect.NO);
+  }
+
+  @Test
   void returnedDebit_isReversedWithoutADiscrepancy() throws IOException {
     pay(DEBIT);
     deliver(stripe.update("pi_1", "succeeded"));
