@@ -25,7 +25,7 @@ public interface WorkerHealth {
 
   /**
    * {@return the number of running reconcilers plus the number of this worker's attempts whose
-   * outcome is not recorded yet}
+   * outcome is not recorded yet} The members of a batch count as one.
    */
   int running();
 

@@ -173,6 +173,7 @@ class BatchStallTest extends BatchFixture {
     try (Worker worker =
         worker(payouts.definition()).drainTimeout(Duration.ZERO).stopTimeout(TIMEOUT).start()) {
       reached.join();
+      assertThat(worker.health().running()).isOne();
       CompletableFuture<Void> closed = Background.run(worker::close);
       pass(Duration.ofMillis(200));
       released.complete(null);
