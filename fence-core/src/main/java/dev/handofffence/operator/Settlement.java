@@ -9,7 +9,8 @@ import java.util.Set;
 
 /**
  * What a provider's settlement report covers (protocol section 7). The report is expected to list
- * every job of these contracts that succeeded in the period, by the database clock.
+ * every job of these contracts that succeeded in the period, by the database clock. A {@linkplain
+ * #ofStatuses(String) status report} has no period.
  *
  * <p>Immutable, and compared by value.
  */
@@ -25,7 +26,7 @@ public sealed interface Settlement permits DefaultSettlement {
    * @throws FenceException {@link Problem#INVALID_REQUEST} unless the period ends after its start
    */
   static Settlement of(String contract, Instant from, Instant to) {
-    return new DefaultSettlement(Set.of(contract), from, to, Optional.empty());
+    return of(Set.of(contract), from, to);
   }
 
   /**
@@ -39,8 +40,54 @@ public sealed interface Settlement permits DefaultSettlement {
    *     period ends after its start
    */
   static Settlement of(Set<String> contracts, Instant from, Instant to) {
-    return new DefaultSettlement(contracts, from, to, Optional.empty());
+    return DefaultSettlement.of(contracts, from, to);
   }
+
+  /**
+   * Describes a <em>status report</em>, which lists only some jobs of one contract, such as the
+   * members of one file. Its period is empty, so it misses no job, and cannot {@linkplain
+   * SettlementAdmin#release release} any.
+   *
+   * @param contract the contract name
+   * @return the settlement
+   */
+  static Settlement ofStatuses(String contract) {
+    return ofStatuses(Set.of(contract));
+  }
+
+  /**
+   * Like {@link #ofStatuses(String)}, for several contracts.
+   *
+   * @param contracts the contract names; copied
+   * @return the settlement
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if there is no contract
+   */
+  static Settlement ofStatuses(Set<String> contracts) {
+    return new DefaultSettlement(contracts, Instant.EPOCH, Instant.EPOCH, Optional.empty(), false);
+  }
+
+  /**
+   * States that this status report answers the requests that got no answer, as when it quotes the
+   * ID of a file whose upload timed out. A decline alone never ends such a request, because it can
+   * be about another one. With this statement, a job that the report lists only as rejected or
+   * reversed gets an operator's finding that it was rejected, and so the effect {@code NO}.
+   *
+   * <p><b>If the statement is false, a retry can pay twice.</b> Do not make it for the refusal of a
+   * duplicate file, whose first copy can still pay.
+   *
+   * <p>A job is left to its reconciler or an operator if it has made more calls than it has
+   * declines, if its lines were known before its last call, if a failover may have lost an attempt,
+   * or if its worker has not reported how the call ended.
+   *
+   * @return a copy with this statement
+   * @throws FenceException {@link Problem#INVALID_REQUEST} unless this is a {@linkplain
+   *     #ofStatuses(String) status report}
+   */
+  @CheckReturnValue
+  Settlement conclusive();
+
+  /** {@return whether the report is {@linkplain #conclusive stated} to answer all requests} */
+  boolean isConclusive();
 
   /**
    * Restricts the report to one scope, such as a tenant with its own account at the provider.
@@ -59,7 +106,7 @@ public sealed interface Settlement permits DefaultSettlement {
   /** {@return the start of the period, inclusive} */
   Instant from();
 
-  /** {@return the end of the period, exclusive} */
+  /** {@return the end of the period, exclusive; the same as its start in a status report} */
   Instant to();
 
   /** {@return the only scope that the report covers, or empty for all scopes} */

@@ -8,10 +8,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.handofffence.Effect;
+import dev.handofffence.Outcome;
 import dev.handofffence.Work;
+import dev.handofffence.WorkState;
 import dev.handofffence.fixture.ChildJvm;
 import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.operator.Settlement;
+import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkView;
 import dev.handofffence.testing.PostgresCluster;
 import dev.handofffence.worker.Worker;
 import java.io.File;
@@ -21,9 +26,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import org.jooq.DSLContext;
@@ -163,6 +171,60 @@ class PreviousReleaseRail {
       assertThat(ShopHistory.describe(shop))
           .isNotEmpty()
           .isEqualTo(ShopHistory.corrected(description));
+    }
+  }
+
+  /**
+   * The previous library does not know {@link Outcome#accepted}. Its worker, whose reconciler rules
+   * out what the bank does not list yet, its webhooks and its commands must not end such a job
+   * without an effect, or send it again.
+   */
+  @Test
+  void acceptedJobs_areNotMisreadByThePreviousLibrary() {
+    Shop.install(url, false);
+    try (Shop shop = new Shop(url, false)) {
+      for (var contract : Shop.CONTRACTS) {
+        for (String fate : AcceptedOrders.FATES) {
+          shop.queue.enqueueAndCommit(Shop.request(contract, contract.name() + "-" + fate));
+        }
+      }
+      shop.worker(job -> Outcome.accepted(Duration.ofDays(4)), shop::record).runOnce(100, TIMEOUT);
+      // A day passes, so the daily lookups are due.
+      db.execute(
+          """
+          UPDATE durable.dispatch
+          SET reconcile_at = reconcile_at - interval '1 day', quiet_since = quiet_since - interval '1 day'
+          """);
+
+      try (ChildJvm old = previous(AcceptedOrders.class, url)) {
+        assertThat(Stream.generate(old::next).takeWhile(line -> !line.equals("end")))
+            .containsExactly(
+                "12 pending, 4 lookups, 0 sends",
+                "waiting [UNKNOWN]",
+                "paid [YES]",
+                "declined [UNKNOWN]",
+                "returned [NO]");
+      }
+
+      // The bank's report finds the declines already stored.
+      for (var contract : Shop.CONTRACTS) {
+        List<SettlementLine> lines = new ArrayList<>();
+        for (String key : List.of(contract.name() + "-waiting", contract.name() + "-declined")) {
+          UUID providerKey = shop.queue.find(contract, key).orElseThrow().providerKey();
+          lines.add(SettlementLine.rejected("closed", "ref-" + key).providerKey(providerKey));
+        }
+        shop.operator
+            .settlements()
+            .applyReport(Settlement.ofStatuses(contract.name()), lines.stream(), Shop.AUDIT);
+      }
+      shop.worker().runOnce(100, TIMEOUT);
+
+      assertThat(count("SELECT count(*) FROM books")).as("jobs that were sent again").isZero();
+      assertThat(shop.operator.list(WorkFilter.byState(WorkState.FAILED), 100))
+          .extracting(WorkView::effect)
+          .containsExactly(Collections.nCopies(6, Effect.NO).toArray(Effect[]::new));
+      assertThat(shop.operator.conflicts()).isEmpty();
+      assertThat(Shop.store(url).check()).isEmpty();
     }
   }
 

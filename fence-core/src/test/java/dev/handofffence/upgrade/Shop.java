@@ -143,8 +143,7 @@ final class Shop implements AutoCloseable {
 
   Worker.Builder worker(WorkDefinition.Call<Order, Receipt> call, Callback callback) {
     Worker.Builder worker =
-        Worker.builder(queue)
-            .dispatcher(pool(DurableDatabase.DISPATCHER))
+        workerWithoutJobs()
             .schedule(Schedule.cron("0 0 29 2 *", "Europe/Berlin", CHARGE.request("leap", ORDER)));
     for (WorkContract<Order, Receipt> contract : CONTRACTS) {
       WorkDefinition<Order, Receipt> definition =
@@ -159,6 +158,10 @@ final class Shop implements AutoCloseable {
               : definition);
     }
     return worker;
+  }
+
+  Worker.Builder workerWithoutJobs() {
+    return Worker.builder(queue).dispatcher(pool(DurableDatabase.DISPATCHER));
   }
 
   interface Callback {

@@ -47,6 +47,26 @@ class AcceptanceStoriesTest {
   }
 
   @Test
+  void conclusiveReport_endsOnlyTheRequestsThatItCanAnswer() {
+    Scenario.verify(
+        """
+        manual: attempt ambiguous, report rejected a -> effect unknown
+        [Cause.Settled.rejectsOpenRequests] manual: attempt ambiguous, report rejected a conclusive -> state failed, effect no, code rejected_a
+        manual: attempt ambiguous, report rejected a conclusive, report rejected a conclusive -> written false
+        manual: attempt ambiguous, report applied a, report reversed a conclusive -> effect no, conflicts none
+        manual: attempt ambiguous, report empty conclusive -> effect unknown
+        manual: attempt ambiguous, report accepted b, report rejected a conclusive, webhook rejected b -> effect unknown
+        manual: attempt ambiguous, webhook applied a, report rejected a conclusive -> effect unknown
+        manual: attempt expired, report rejected a conclusive -> effect unknown
+        keyed: attempt ambiguous, report rejected a conclusive -> state ready, effect unknown
+        manual: attempt ambiguous, failover, review, report rejected a conclusive -> effect unknown
+        manual: attempt rejected, retry, attempt ambiguous, report rejected a conclusive -> effect unknown
+        [Cause.Settled.followsOpenRequests] manual: attempt ambiguous, report rejected a and rejected b conclusive, retry, attempt ambiguous, report rejected a conclusive -> effect unknown
+        manual: attempt rejected a, retry, attempt ambiguous, report rejected b conclusive -> state failed, effect no
+        """);
+  }
+
+  @Test
   void secondId_isAnotherOperation() {
     Scenario.verify(
         """
