@@ -27,9 +27,8 @@ class ProviderBooksTest {
   private static final int HISTORIES = Integer.getInteger("books.histories", 5_000);
 
   /**
-   * An outdated success, as under "People and providers" in docs/guarantees.md, occurs about once
-   * in 10,000 jobs here. Dropping the webhooks that repeat a replaced outcome causes a hundred
-   * times as many.
+   * An outdated success, as under "Timing" in docs/guarantees.md, occurs about once in 10,000 jobs
+   * here. Dropping the webhooks that repeat a replaced outcome causes a hundred times as many.
    */
   private static final int MAX_FALSE_YES = HISTORIES / 1_000;
 
