@@ -14,7 +14,9 @@ import dev.handofffence.Evidence;
 import dev.handofffence.Outcome;
 import dev.handofffence.WorkState;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -135,6 +137,34 @@ class ResendCheckTest {
 
       assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
       assertThat(canceled).succeedsWithin(Payment.TIMEOUT);
+    } finally {
+      never.complete(Outcome.unknown());
+    }
+  }
+
+  @Tag("slow")
+  @Test
+  void callsThatNeverReturn_takeAtMostTwoThreadsPerSlot() {
+    shop.deploy(Shop.contract(RECONCILE_BEFORE_RETRY).leaseDuration(Duration.ofSeconds(10)));
+    List<String> orders = List.of("first", "second", "third");
+    var never = new CompletableFuture<Evidence<String>>();
+    var calls = new AtomicInteger();
+    for (String order : orders) {
+      shop.attempt("healthy-" + order);
+      shop.attempt(order, TIME_OUT);
+    }
+    orders.forEach(order -> shop.resolve(shop.byId(order), Evidence.ruledOut()));
+    shop.reconciler =
+        (job, cancellation) -> {
+          calls.incrementAndGet();
+          return never.join();
+        };
+
+    try {
+      shop.run();
+
+      assertThat(orders).map(shop::effect).containsOnly(Effect.YES);
+      assertThat(calls).hasValue(2);
     } finally {
       never.complete(Outcome.unknown());
     }
