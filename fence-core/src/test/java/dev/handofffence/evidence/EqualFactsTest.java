@@ -6,6 +6,7 @@ import static dev.handofffence.WorkState.FAILED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Effect;
+import dev.handofffence.LookupDelay;
 import dev.handofffence.Outcome;
 import dev.handofffence.WorkExit;
 import dev.handofffence.evidence.Bank.Reply;
@@ -16,6 +17,8 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Plays pairs of histories that leave the same rows in the store, although the bank has paid in
@@ -97,6 +100,31 @@ class EqualFactsTest {
         .map(Notification::effect)
         .containsExactly(Effect.NO, Effect.YES);
     assertThat(shop.callbacks("untouched")).containsExactly(new Notification(FAILED, Effect.NO));
+  }
+
+  /**
+   * The lost request can still be queued after two hours. Without a declared lookup delay,
+   * "unknown" would stop every declined payment until the recovery has ended.
+   */
+  @ParameterizedTest
+  @CsvSource({"false, NO", "true, UNKNOWN"})
+  void declineLongAfterAFailover_endsTheLoss_unlessTheLookupDelayIsLonger(
+      boolean reconciles, Effect effect) {
+    List<String> orders = List.of("lost", "new");
+    shop.deploy(PROVIDER_KEYED);
+    shop.reconciles = reconciles;
+    shop.lookupDelay = LookupDelay.atMost(Duration.ofHours(6));
+    shop.attempt("earlier");
+    shop.disconnectStandby();
+    shop.attempt("lost", Reply.TIME_OUT);
+    shop.failOver();
+    shop.advance(Duration.ofHours(2));
+
+    orders.forEach(order -> shop.attempt(order, Reply.DECLINE));
+
+    assertThat(rows("lost")).isEqualTo(rows("new")).contains("lost store");
+    assertThat(orders).map(shop.bank::requests).containsExactly(2, 1);
+    assertThat(orders).map(shop::effect).containsOnly(effect);
   }
 
   /** The call times out, its payment fails, and an operator retries the job after a finding. */

@@ -41,7 +41,7 @@ final class ReferenceCorrection {
    */
   static boolean keepsEffect(Job job, Cause.Corrected correction) {
     return denial(job.ledger(), correction.fact()).isPresent()
-        && correction.addTo(Draft.of(job, correction.lossesOf(job))).ledger().effect()
+        && correction.addTo(Draft.of(job, new Losses(job, correction))).ledger().effect()
             == Effect.YES;
   }
 }

@@ -230,7 +230,7 @@ final class LaggingHistory {
   }
 
   private void apply(Cause cause) {
-    job = job.readWith(new Job.Route(declaration(), deployedAt));
+    job = job.readWith(new Job.Route(declaration(), deployedAt, LookupDelay.atMost(LOOKUP_DELAY)));
     if (job.refusal(cause) == null) {
       Change change = job.change(cause);
       if (!change.isEmpty()) {
