@@ -11,14 +11,40 @@ import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Promotes a standby that lacks half of a batch's handoffs, and judges by the bank's books. */
+/** Tests batches whose handoffs a standby lacks, and judges by the bank's books. */
 @Tag("slow")
 class BatchFailoverTest extends ReplicatedStore {
 
   private final Payouts payouts = new Payouts();
+
+  @Test
+  void file_waitsUntilTheSynchronousStandbyHasEveryHandoff() throws Exception {
+    sql(primary, Payouts.SELLERS + ";" + Payouts.ADD_SELLERS);
+    payouts.contract = payouts.contract.leaseDuration(Duration.ofMinutes(5));
+    payouts.enqueue(merchant.queue, 5);
+    set(primary, "synchronous_standby_names = '*'");
+    awaitTrue(primary, "SELECT sync_state = 'sync' FROM pg_stat_replication");
+    payouts.atAuthorization(5, key -> cutReplication());
+
+    var run = Background.start(() -> worker().runOnce(5, Merchant.TIMEOUT));
+    awaitTrue(primary, "SELECT count(*) > 0 FROM pg_stat_activity WHERE wait_event = 'SyncRep'");
+    assertThat(sql(primary, "SELECT count(*) FROM durable.handoff")).isEqualTo("5");
+    assertThat(payouts.bank.paid()).isEmpty();
+    set(primary, "synchronous_standby_names = ''");
+    run.result();
+
+    assertThat(payouts.audit()).isEqualTo(Map.of("SUCCEEDED/YES", 5L));
+  }
+
+  private Worker.Builder worker() {
+    return Worker.builder(merchant.queue)
+        .dispatcher(dataSource(DurableDatabase.DISPATCHER))
+        .register(payouts.definition());
+  }
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
@@ -26,7 +52,12 @@ class BatchFailoverTest extends ReplicatedStore {
     sql(primary, Payouts.SELLERS + ";" + Payouts.ADD_SELLERS);
     payouts.contract = payouts.contract.leaseDuration(Duration.ofMinutes(2));
     payouts.enqueue(merchant.queue, 20);
-    payouts.atAuthorization(11, key -> cutReplication());
+    payouts.atAuthorization(
+        11,
+        key -> {
+          sql(primary, "CHECKPOINT"); // flushes the first ten handoffs
+          cutReplication();
+        });
     Runnable failOver =
         () -> {
           payouts.bank.duringUpload = () -> {};
@@ -40,11 +71,7 @@ class BatchFailoverTest extends ReplicatedStore {
       payouts.bank.beforeSendCheck = () -> Background.run(failOver).join();
     }
 
-    try (Worker worker =
-        Worker.builder(merchant.queue)
-            .dispatcher(dataSource(DurableDatabase.DISPATCHER))
-            .register(payouts.definition())
-            .start()) {
+    try (Worker worker = worker().start()) {
       awaitProblem(worker, Problem.FAILOVER_DETECTED);
       await()
           .atMost(Merchant.TIMEOUT)

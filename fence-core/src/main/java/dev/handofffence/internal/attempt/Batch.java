@@ -150,6 +150,7 @@ final class Batch<P, R> {
     WorkExecutor<P, R> executor =
         job -> {
           member.work = (RunningWork<P, R>) job;
+          member.work().invocation.deferFlush();
           return batching.handOff(value -> member.authorized = value).execute(job);
         };
     attempt.setRunning(true);
