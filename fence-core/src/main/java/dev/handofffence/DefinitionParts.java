@@ -63,6 +63,17 @@ public sealed interface DefinitionParts<P, R> permits DefaultWorkDefinition {
   Optional<Batching<P, R>> batching();
 
   /**
+   * Returns a definition with this one's contract, handoff and batch size, and with another call.
+   * It has no reconciler, callback or account, so that the test kit can add decorated ones.
+   *
+   * @param call replaces the {@linkplain Batching#call call}
+   * @return the new definition
+   * @throws java.util.NoSuchElementException unless this definition has {@link #batching}
+   */
+  WorkDefinition<P, R> withOnlyBatchCall(
+      WorkDefinition.BatchCall<Map<Work<P, R>, Object>, P, R> call);
+
+  /**
    * How a worker sends several jobs in one call.
    *
    * @param <P> the payload type

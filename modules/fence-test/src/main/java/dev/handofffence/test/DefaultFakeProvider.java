@@ -3,13 +3,16 @@ package dev.handofffence.test;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -24,7 +27,7 @@ final class DefaultFakeProvider<R extends @Nullable Object> implements FakeProvi
   private final Supplier<? extends R> response;
   private final boolean isKeyed;
   private final List<UUID> calls = new ArrayList<>();
-  private final List<UUID> effects = new ArrayList<>();
+  private final List<Operation<R>> effects = new ArrayList<>();
   private final Map<UUID, StoredRequest<R>> responses = new HashMap<>();
   private final Deque<Behavior> planned = new ArrayDeque<>();
   private final List<Supplier<? extends Exception>> ambiguousFailures = new ArrayList<>();
@@ -37,7 +40,10 @@ final class DefaultFakeProvider<R extends @Nullable Object> implements FakeProvi
   private final AtomicReference<@Nullable Callable<? extends R>> currentDecline =
       new AtomicReference<>();
 
-  private volatile Function<UUID, Behavior> behaviors = key -> nextBehavior();
+  /** Whether the current {@link #callAll} leaves a response out. A scenario sets it likewise. */
+  private final AtomicBoolean omitsResponse = new AtomicBoolean();
+
+  private volatile Function<Request, Behavior> behaviors = request -> nextBehavior();
   private Duration keyLifetime = Duration.ofHours(24);
 
   /** The simulated time that has passed since this provider was created. */
@@ -49,6 +55,15 @@ final class DefaultFakeProvider<R extends @Nullable Object> implements FakeProvi
    */
   private record StoredRequest<R extends @Nullable Object>(
       Duration receivedAt, Object parameters, Supplier<R> response, boolean applied) {}
+
+  /**
+   * The keys of one call.
+   *
+   * @param isItemized whether the call came through {@link #callAll}, so that each key names a job
+   */
+  record Request(List<UUID> keys, boolean isItemized) {}
+
+  private record Operation<R extends @Nullable Object>(UUID key, R response) {}
 
   /** The result of one call, which may be a replay of an earlier request with the same key. */
   private record Reply<R extends @Nullable Object>(StoredRequest<R> stored, boolean causedEffect) {}
@@ -63,12 +78,17 @@ final class DefaultFakeProvider<R extends @Nullable Object> implements FakeProvi
     default void before() throws Exception {}
 
     /**
-     * Runs after the effect. If this method throws, the provider's caller gets the exception
-     * instead of the response.
+     * Runs for each key that the provider has processed.
      *
      * @param causedEffect false if the call was deduplicated or rejected
      */
-    default void after(boolean causedEffect) throws Exception {}
+    default void received(UUID key, boolean causedEffect) {}
+
+    /**
+     * Runs after the effect. If this method throws, the provider's caller gets the exception
+     * instead of the response.
+     */
+    default void after() throws Exception {}
 
     /** Runs when a call fails because it repeats a key with different parameters. */
     default void mismatch() {}
@@ -88,10 +108,7 @@ final class DefaultFakeProvider<R extends @Nullable Object> implements FakeProvi
   public R callWith(UUID key, Object parameters) {
     Objects.requireNonNull(key, "key");
     Objects.requireNonNull(parameters, "parameters");
-    // If a test worker's thread makes this call, TestWorker.advance moves this provider's clock
-    // from now on.
-    StoreTime.ofCurrentThread().ifPresent(time -> time.attach(this));
-    Behavior behavior = behaviors.apply(key);
+    Behavior behavior = begin(new Request(List.of(key), false));
     try {
       behavior.before();
       Callable<? extends R> decline = currentDecline.getAndSet(null);
@@ -99,7 +116,8 @@ final class DefaultFakeProvider<R extends @Nullable Object> implements FakeProvi
         return decline.call();
       }
       Reply<R> reply = receive(key, parameters, behavior);
-      behavior.after(reply.causedEffect);
+      behavior.received(key, reply.causedEffect);
+      behavior.after();
       return reply.stored.response.get();
     } catch (Exception e) {
       throw SneakyThrow.thrown(e);
@@ -111,6 +129,46 @@ final class DefaultFakeProvider<R extends @Nullable Object> implements FakeProvi
     return call(NO_KEY);
   }
 
+  @Override
+  public Map<UUID, R> callAll(List<UUID> keys) {
+    if (keys.isEmpty()) {
+      throw new IllegalArgumentException("keys must not be empty");
+    }
+    Behavior behavior = begin(new Request(List.copyOf(keys), true));
+    try {
+      behavior.before();
+      Callable<? extends R> decline = currentDecline.getAndSet(null);
+      Deque<Map.Entry<UUID, Supplier<R>>> replies = new ArrayDeque<>();
+      for (UUID key : keys) {
+        if (decline != null && replies.isEmpty()) {
+          R declined = decline.call();
+          replies.push(Map.entry(key, () -> declined));
+        } else {
+          Reply<R> reply = receive(key, List.of(), behavior);
+          behavior.received(key, reply.causedEffect);
+          replies.push(Map.entry(key, reply.stored.response));
+        }
+      }
+      if (omitsResponse.getAndSet(false)) {
+        replies.removeLast();
+      }
+      behavior.after();
+      Map<UUID, R> answers = new LinkedHashMap<>();
+      replies.forEach(reply -> answers.put(reply.getKey(), reply.getValue().get()));
+      return Collections.unmodifiableMap(answers);
+    } catch (Exception e) {
+      throw SneakyThrow.thrown(e);
+    }
+  }
+
+  private Behavior begin(Request request) {
+    // If a test worker's thread makes this call, TestWorker.advance moves this provider's clock
+    // from now on.
+    StoreTime.ofCurrentThread().ifPresent(time -> time.attach(this));
+    omitsResponse.set(false);
+    return behaviors.apply(request);
+  }
+
   private synchronized Behavior nextBehavior() {
     return planned.isEmpty() ? new Behavior() {} : planned.remove();
   }
@@ -119,11 +177,8 @@ final class DefaultFakeProvider<R extends @Nullable Object> implements FakeProvi
     calls.add(key);
     StoredRequest<R> stored = isKeyed && !key.equals(NO_KEY) ? responses.get(key) : null;
     if (stored == null || now.minus(stored.receivedAt).compareTo(keyLifetime) >= 0) {
-      stored = process(parameters, behavior);
+      stored = process(key, parameters, behavior);
       responses.put(key, stored);
-      if (stored.applied) {
-        effects.add(key);
-      }
       return new Reply<>(stored, stored.applied);
     } else if (!Objects.deepEquals(parameters, stored.parameters)) {
       behavior.mismatch();
@@ -133,8 +188,11 @@ final class DefaultFakeProvider<R extends @Nullable Object> implements FakeProvi
     return new Reply<>(stored, false);
   }
 
-  private StoredRequest<R> process(Object parameters, Behavior behavior) {
+  private StoredRequest<R> process(UUID key, Object parameters, Behavior behavior) {
     if (behavior instanceof StoredError failure) {
+      if (failure.applied) {
+        effects.add(new Operation<>(key, response.get()));
+      }
       return new StoredRequest<>(
           now,
           parameters,
@@ -144,6 +202,7 @@ final class DefaultFakeProvider<R extends @Nullable Object> implements FakeProvi
           failure.applied);
     }
     R value = response.get();
+    effects.add(new Operation<>(key, value));
     return new StoredRequest<>(now, parameters, () -> value, true);
   }
 
@@ -189,7 +248,13 @@ final class DefaultFakeProvider<R extends @Nullable Object> implements FakeProvi
 
   @Override
   public synchronized List<UUID> effects() {
-    return List.copyOf(effects);
+    return effects.stream().map(Operation::key).toList();
+  }
+
+  @Override
+  public synchronized List<R> effectsOf(UUID key) {
+    Objects.requireNonNull(key, "key");
+    return effects.stream().filter(each -> each.key.equals(key)).map(Operation::response).toList();
   }
 
   @Override
@@ -222,7 +287,7 @@ final class DefaultFakeProvider<R extends @Nullable Object> implements FakeProvi
     plan(
         new Behavior() {
           @Override
-          public void after(boolean causedEffect) {
+          public void after() {
             action.run();
           }
         });
@@ -252,9 +317,18 @@ final class DefaultFakeProvider<R extends @Nullable Object> implements FakeProvi
     return Faults.declines(declines, currentDecline::set);
   }
 
+  /** Returns the scenario in which {@link #callAll} executes an operation but does not list it. */
+  FaultScenario omissionScenario() {
+    return new FaultScenario(
+        "the response left out a job that the provider had executed",
+        FaultPoint.CALLED,
+        attempt -> omitsResponse.set(true),
+        FaultScenario.Expectation.ANY);
+  }
+
   /** Overrides the behavior of all calls while an action runs. */
-  void withBehavior(Function<UUID, Behavior> override, Runnable action) {
-    Function<UUID, Behavior> previous = behaviors;
+  void withBehavior(Function<Request, Behavior> override, Runnable action) {
+    Function<Request, Behavior> previous = behaviors;
     behaviors = override;
     try {
       action.run();

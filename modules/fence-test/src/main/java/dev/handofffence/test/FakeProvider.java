@@ -3,6 +3,7 @@ package dev.handofffence.test;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -79,6 +80,23 @@ public sealed interface FakeProvider<R extends @Nullable Object> permits Default
   R call();
 
   /**
+   * Simulates one request that carries several operations, such as the bank file of {@code
+   * sendBatch}. Each key appears in {@link #calls} and {@link #effects}. A scheduled failure
+   * applies to the whole request.
+   *
+   * <p>Let the provider give each operation its own ID, so that {@link
+   * TestWorker#verifyFailureModes} can tell whose answer a job has got. That method also leaves one
+   * response out, and answers only the first key with a {@linkplain #mayDecline decline}. A decline
+   * that throws refuses the whole request.
+   *
+   * @param keys the {@code providerKey()} of each job in the request
+   * @return the response for each key. They are in reverse order, because a provider rarely
+   *     promises an order.
+   * @throws IllegalArgumentException if there is no key
+   */
+  Map<UUID, R> callAll(List<UUID> keys);
+
+  /**
    * Sets how long the provider remembers a key after its first use. Default: 24 hours.
    *
    * @param lifetime the period that the real provider documents
@@ -128,6 +146,15 @@ public sealed interface FakeProvider<R extends @Nullable Object> permits Default
    * @return an immutable list of keys, in call order
    */
   List<UUID> effects();
+
+  /**
+   * Returns the responses to the calls that had an effect under a key, even if they were lost.
+   * Answer a reconciler's search from them.
+   *
+   * @param key the job's {@code providerKey()}
+   * @return an immutable list, in call order
+   */
+  List<R> effectsOf(UUID key);
 
   /**
    * Makes the next call fail before it reaches the provider.

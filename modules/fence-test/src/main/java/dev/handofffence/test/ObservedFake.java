@@ -3,6 +3,7 @@ package dev.handofffence.test;
 import dev.handofffence.ProviderSafety;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 
 /** Observes a {@link FakeProvider}, which the executor calls instead of its client. */
 record ObservedFake(DefaultFakeProvider<?> provider, StoreTime storeTime)
@@ -25,6 +26,19 @@ record ObservedFake(DefaultFakeProvider<?> provider, StoreTime storeTime)
       scenarios.add(Faults.keyExpiry(storeTime, provider.keyLifetime()));
     }
     return scenarios;
+  }
+
+  @Override
+  public List<FaultScenario> batchScenarios() {
+    List<FaultScenario> scenarios = new ArrayList<>(Faults.errors(provider.ambiguousFailures()));
+    scenarios.addAll(provider.declineScenarios());
+    scenarios.add(provider.omissionScenario());
+    return scenarios;
+  }
+
+  @Override
+  public List<?> responsesTo(UUID providerKey) {
+    return provider.effectsOf(providerKey);
   }
 
   @Override

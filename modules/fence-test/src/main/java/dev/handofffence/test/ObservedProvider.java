@@ -1,6 +1,7 @@
 package dev.handofffence.test;
 
 import java.util.List;
+import java.util.UUID;
 
 /**
  * A stand-in for the provider, such as a {@link FakeProvider} or a {@link ProviderProxy}, at which
@@ -14,6 +15,18 @@ interface ObservedProvider {
 
   /** Returns the scenarios that follow a successful run without faults. */
   List<FaultScenario> scenarios(Faults faults, ScenarioResult baseline);
+
+  /**
+   * Returns the scenarios for a call that carries several jobs. Their faults occur at the provider.
+   */
+  default List<FaultScenario> batchScenarios() {
+    return List.of();
+  }
+
+  /** Returns the provider's own responses to a job's effects, if the stand-in knows them. */
+  default List<?> responsesTo(UUID providerKey) {
+    return List.of();
+  }
 
   /** Returns further scenarios that the executor's behavior in a passed scenario calls for. */
   default List<FaultScenario> variants(ScenarioRun passed) {

@@ -36,7 +36,11 @@ final class Report {
       attempt.reachedMapping().ifPresent(reachedTypes::add);
     }
     for (Mistake mistake : result.mistakes()) {
-      results.computeIfAbsent(mistake, key -> new ArrayList<>()).add(result);
+      List<ScenarioResult> seen = results.computeIfAbsent(mistake, key -> new ArrayList<>());
+      // A batch has a result for each of its jobs.
+      if (seen.stream().noneMatch(other -> other.run().equals(result.run()))) {
+        seen.add(result);
+      }
     }
   }
 

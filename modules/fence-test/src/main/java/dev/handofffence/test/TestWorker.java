@@ -74,7 +74,8 @@ public interface TestWorker {
   <P, R> Work<P, R> run(WorkRequest<P, R> request);
 
   /**
-   * Runs due jobs, reconcilers and completion callbacks until none remain.
+   * Runs due jobs, reconcilers and completion callbacks until none remain. The due jobs of a
+   * definition with {@code sendBatch} are sent together, without its wait for further jobs.
    *
    * @throws AssertionError if the library had to change or drop a job's result in order to record
    *     its success, for example because the result is too large or reads back differently. This
@@ -140,6 +141,11 @@ public interface TestWorker {
    * FakeProvider#effects}. A job that is safe to repeat and normally becomes pending may have a
    * reconciler that only follows the pending operation by its reference. If a fault leaves the job
    * without a reference, that reconciler may answer {@code unknown()}.
+   *
+   * <p>A definition with {@code sendBatch} meets each fault in a batch of one job, and the
+   * provider's faults also in batches of three. It must not give one job the answer for another, or
+   * send a job twice. Let it call {@link FakeProvider#callAll}. A job may return {@code accepted}
+   * only if the provider has its request.
    *
    * <p>One scenario disables the queue's scope, and enables it again when it ends. If the process
    * is killed in between, the scope stays disabled ({@link Problem#SCOPE_DISABLED}), and you need a
