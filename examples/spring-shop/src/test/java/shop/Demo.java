@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Map;
 import shop.payouts.StubBank;
+import shop.sellers.StubFileBank;
 
 /** Runs a database, the fake providers and two shop instances until Enter is pressed. */
 final class Demo {
@@ -20,11 +21,17 @@ final class Demo {
     controls.start();
     try (LocalPostgres postgres = LocalPostgres.launch(Map.of());
         Providers providers = Providers.start();
-        StubBank bank = new StubBank()) {
+        StubBank bank = new StubBank();
+        StubFileBank fileBank = new StubFileBank()) {
       controls.createContext("/", exchange -> control(providers, bank, exchange));
+      controls.createContext("/files", exchange -> control(fileBank, exchange));
       String database = ShopProcess.createDatabase(postgres);
       String[] options = {
-        "-Dbank.url=" + bank.url(), "-Dbank.webhook-secret=" + bank.webhookSecret()
+        "-Dbank.url=" + bank.url(),
+        "-Dbank.webhook-secret=" + bank.webhookSecret(),
+        "-Dbank.files-url=" + fileBank.url(),
+        "-Dbank.cut-off=0 * * * * *",
+        "-Dbank.report-time=* * * * *"
       };
       try (ShopProcess first = ShopProcess.start(8081, database, providers, options);
           ShopProcess second = ShopProcess.start(8082, database, providers, options)) {
@@ -53,17 +60,37 @@ final class Demo {
         bank.settle("paid");
         bank.sendEvents("http://localhost:8081");
       }
-      byte[] ledger =
+      respond(
+          exchange,
           "calls: %d, charges: %d, refunds: %d, receipts: %d, transfers: %d%n"
               .formatted(
                   providers.stripe().requests(),
                   providers.charges(),
                   providers.stripe().refunds().size(),
                   providers.mail().messages().size(),
-                  bank.transfers().size())
-              .getBytes(UTF_8);
-      exchange.sendResponseHeaders(200, ledger.length);
-      exchange.getResponseBody().write(ledger);
+                  bank.transfers().size()));
     }
+  }
+
+  /**
+   * Executes the files for {@code /files/next-day}, and returns the first seller's payments for
+   * {@code /files/return}. Responds with the size of each file.
+   */
+  private static void control(StubFileBank bank, HttpExchange exchange) throws IOException {
+    try (exchange) {
+      String path = exchange.getRequestURI().getPath();
+      if (path.equals("/files/next-day")) {
+        bank.nextDay();
+      } else if (path.equals("/files/return")) {
+        bank.returnPayments("XX00SELLER1");
+      }
+      respond(exchange, "transfers in each file: %s%n".formatted(bank.fileSizes()));
+    }
+  }
+
+  private static void respond(HttpExchange exchange, String text) throws IOException {
+    byte[] body = text.getBytes(UTF_8);
+    exchange.sendResponseHeaders(200, body.length);
+    exchange.getResponseBody().write(body);
   }
 }

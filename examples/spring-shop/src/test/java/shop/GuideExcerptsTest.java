@@ -15,7 +15,8 @@ class GuideExcerptsTest {
   private static final Pattern BLOCK = Pattern.compile("```java (\\S+)\\R(.*?)```", Pattern.DOTALL);
 
   @ParameterizedTest
-  @ValueSource(strings = {"integrations/stripe.md", "integrations/mail.md"})
+  @ValueSource(
+      strings = {"integrations/stripe.md", "integrations/mail.md", "guides/paying-by-file.md"})
   void excerpts_matchTheSource(String page) throws IOException {
     assertThat(BLOCK.matcher(Files.readString(Path.of("../../docs", page))).results())
         .isNotEmpty()
