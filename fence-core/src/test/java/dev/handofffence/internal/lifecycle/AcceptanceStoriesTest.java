@@ -57,6 +57,9 @@ class AcceptanceStoriesTest {
         manual: attempt ambiguous, report empty conclusive -> effect unknown
         manual: attempt ambiguous, report accepted b, report rejected a conclusive, webhook rejected b -> effect unknown
         manual: attempt ambiguous, webhook applied a, report rejected a conclusive -> effect unknown
+        manual: attempt ambiguous, webhook applied b, report rejected a conclusive -> effect yes
+        manual: attempt ambiguous, report rejected a, report accepted a conclusive, report rejected a -> effect unknown
+        manual: attempt ambiguous, report applied a, report reversed a, report applied a conclusive -> effect unknown
         manual: attempt expired, report rejected a conclusive -> effect unknown
         keyed: attempt ambiguous, report rejected a conclusive -> state ready, effect unknown
         manual: attempt ambiguous, failover, review, report rejected a conclusive -> effect unknown
@@ -84,7 +87,7 @@ class AcceptanceStoriesTest {
         """
         manual: attempt pending, webhook rejected a, retry, attempt pending, webhook rejected b -> state failed, effect no, code rejected_b
         manual: attempt pending, webhook rejected a, retry, attempt pending, webhook applied b, webhook reversed b -> effect no, conflicts none
-        [Acceptances.appearedWith] manual: attempt pending, report rejected a and rejected b, retry, attempt pending, report rejected b -> state awaiting_outcome
+        [Acceptances.appearedWith] manual: attempt pending, report rejected a and rejected b, retry, attempt pending, report rejected b -> state awaiting_outcome, reference none
         manual: attempt pending, webhook rejected a, retry, attempt pending, webhook reversed a -> state awaiting_outcome, effect unknown
         manual: attempt rejected a, retry, attempt pending, webhook rejected a -> state awaiting_outcome
         manual: attempt rejected a, retry, attempt pending, webhook rejected b -> state failed, effect no
@@ -94,6 +97,12 @@ class AcceptanceStoriesTest {
         manual: claim, end retry_before_effect, wait 1m, attempt pending, webhook rejected a -> effect no
         manual: attempt ambiguous, resolve rejected, retry, attempt pending, webhook applied a, webhook reversed a -> effect unknown
         manual: attempt ambiguous, resolve rejected, retry, attempt pending, webhook applied a -> effect yes, conflicts none
+        manual: attempt pending, lost ambiguous, webhook rejected a -> state awaiting_outcome, reference none
+        manual: attempt pending, resolve rejected, retry, attempt pending, webhook rejected a -> permits no_effect unknown, state awaiting_outcome
+        manual: attempt pending, webhook rejected a, retry, attempt pending, webhook applied b -> permits no_effect applied, conflicts none
+        keyed: attempt pending, resolve rejected, retry, attempt pending a -> permits no_effect unknown
+        manual: attempt pending, lost pending a -> reference a, conflicts none, permits unknown
+        manual: attempt pending, lost pending a, webhook rejected a -> effect unknown
         manual: failover, review, release, attempt pending, webhook rejected a -> effect unknown
         manual: attempt pending, failover, review, webhook rejected a -> effect unknown
         manual: attempt pending, failover, review, webhook rejected a, release -> state failed, effect no
