@@ -76,7 +76,7 @@ class AcceptanceStoriesTest {
         manual: attempt pending, webhook applied a, webhook applied b -> effect yes, conflicts duplicate_effect
         manual: attempt pending, webhook applied a, webhook rejected b -> effect yes, conflicts none
         manual: attempt pending, webhook applied a, webhook reversed b -> effect yes, conflicts rejected_effect
-        [Acceptances.nameOf] manual: attempt pending, report rejected a and accepted b -> state awaiting_outcome, reference b, rejected false
+        [Acknowledgments.nameOf] manual: attempt pending, report rejected a and accepted b -> state awaiting_outcome, reference b, rejected false
         manual: attempt pending, webhook rejected a, webhook applied b -> state failed, effect yes, conflicts unexpected_effect
         """);
   }
@@ -87,13 +87,13 @@ class AcceptanceStoriesTest {
         """
         manual: attempt pending, webhook rejected a, retry, attempt pending, webhook rejected b -> state failed, effect no, code rejected_b
         manual: attempt pending, webhook rejected a, retry, attempt pending, webhook applied b, webhook reversed b -> effect no, conflicts none
-        [Acceptances.appearedWith] manual: attempt pending, report rejected a and rejected b, retry, attempt pending, report rejected b -> state awaiting_outcome, reference none
+        [Acknowledgments.appearedWith] manual: attempt pending, report rejected a and rejected b, retry, attempt pending, report rejected b -> state awaiting_outcome, reference none
         manual: attempt pending, webhook rejected a, retry, attempt pending, webhook reversed a -> state awaiting_outcome, effect unknown
         manual: attempt rejected a, retry, attempt pending, webhook rejected a -> state awaiting_outcome
         manual: attempt rejected a, retry, attempt pending, webhook rejected b -> state failed, effect no
-        [Acceptances.nameOf] manual: attempt rejected, retry, attempt pending, webhook rejected a -> state awaiting_outcome, effect unknown
+        [Acknowledgments.nameOf] manual: attempt rejected, retry, attempt pending, webhook rejected a -> state awaiting_outcome, effect unknown
         manual: attempt rejected, retry, attempt pending, webhook applied a, webhook reversed a -> effect no
-        [Acceptances.isEarlierCall] manual: attempt retry_before_effect, wait 1m, attempt pending, webhook rejected a -> effect unknown
+        [Acknowledgments.isEarlierCall] manual: attempt retry_before_effect, wait 1m, attempt pending, webhook rejected a -> effect unknown
         manual: claim, end retry_before_effect, wait 1m, attempt pending, webhook rejected a -> effect no
         manual: attempt ambiguous, resolve rejected, retry, attempt pending, webhook applied a, webhook reversed a -> effect unknown
         manual: attempt ambiguous, resolve rejected, retry, attempt pending, webhook applied a -> effect yes, conflicts none

@@ -14,20 +14,20 @@ import org.jspecify.annotations.Nullable;
 /**
  * The rules for a provider that accepts a request, and names its operation only later, as a bank
  * does with a file of transfers. Such an attempt is stored as ambiguous, with an {@linkplain
- * Fact#acceptanceOf acceptance}. Once it is clear which operation is its own, it counts as if the
- * provider had answered it with that one. Until then, it is an open request.
+ * Fact#acknowledgmentOf acknowledgment}. Once it is clear which operation is its own, it counts as
+ * if the provider had answered it with that one. Until then, it is an open request.
  */
-final class Acceptances {
+final class Acknowledgments {
   private final List<Permit> senders;
   private final List<Fact> reports;
 
   /** The operation of each accepted attempt by its generation, or null while that is not clear. */
   private final Map<Integer, @Nullable String> names = new TreeMap<>();
 
-  Acceptances(List<Permit> permits, List<Fact> reports, List<Fact> acceptances) {
+  Acknowledgments(List<Permit> permits, List<Fact> reports, List<Fact> acknowledgments) {
     this.senders = only(permits, Permit::wasAbleToSend);
     this.reports = reports;
-    acceptances.forEach(each -> names.put(each.generation(), null));
+    acknowledgments.forEach(each -> names.put(each.generation(), null));
     for (int attempt : List.copyOf(names.keySet())) {
       names.put(attempt, nameOf(attempt).orElse(null));
     }
