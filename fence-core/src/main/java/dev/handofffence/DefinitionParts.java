@@ -70,8 +70,7 @@ public sealed interface DefinitionParts<P, R> permits DefaultWorkDefinition {
    * @return the new definition
    * @throws java.util.NoSuchElementException unless this definition has {@link #batching}
    */
-  WorkDefinition<P, R> withOnlyBatchCall(
-      WorkDefinition.BatchCall<Map<Work<P, R>, Object>, P, R> call);
+  WorkDefinition<P, R> bareBatch(WorkDefinition.BatchCall<Map<Work<P, R>, Object>, P, R> call);
 
   /**
    * How a worker sends several jobs in one call.
