@@ -116,7 +116,7 @@ final class ItemizedReport {
   /**
    * Adds an item for each job that the row's metadata names. Only the metadata of the given type of
    * object is read, because the row of a refund also has that of its payment, which names another
-   * job.
+   * job. A job without a definition gets an item only if the row may take its money back.
    */
   private void add(CsvRecord row, String object, String idColumn, boolean provesSuccess) {
     Map<String, String> metadata = new HashMap<>();
@@ -125,8 +125,12 @@ final class ItemizedReport {
         entries(kind).forEach(name -> metadata.put(name, field(row, column(kind, name))));
       }
     }
-    for (JobTypes.Job job : types.jobsOf(object, metadata)) {
-      if (!field(row, idColumn).matches("\\w{1,255}")) {
+    boolean mayBeReturn = !List.of("charge", "refund").contains(field(row, CATEGORY));
+    for (JobTypes.Job job : types.jobsOf(object, metadata, /* isHold= */ false)) {
+      types.warnIfUnknown(job.contract().name());
+      if (!job.isDefined() && !mayBeReturn) {
+        continue;
+      } else if (!field(row, idColumn).matches("\\w{1,255}")) {
         throw malformed(row, idColumn);
       }
       items.add(new Item(job, field(row, idColumn), provesSuccess, amount(row, job.kind())));

@@ -48,7 +48,9 @@ public sealed interface StripeSettlements permits DefaultStripeSettlements {
    * @param operator records the discrepancies; pass its {@link WorkOperator#dryRun} for a preview
    * @param account the account whose reports are checked
    * @param definitions the definitions of all Stripe jobs; those that do not use this account are
-   *     skipped. The rows of other contracts are ignored, with one warning for each contract.
+   *     skipped. Other contracts are not checked, and each is logged once. However, {@link
+   *     #applyReport} refuses a report that takes back a payment or refund which one of their jobs
+   *     still counts as made.
    * @return the check, for all scopes
    * @throws FenceException {@link Problem#INVALID_REQUEST} if no definition has a Stripe adapter
    */
@@ -90,8 +92,9 @@ public sealed interface StripeSettlements permits DefaultStripeSettlements {
    * @return the discrepancies
    * @throws IOException if the file cannot be read, or Stripe cannot be asked; nothing has changed
    * @throws FenceException {@link Problem#INVALID_REQUEST} if the file is malformed, lacks a column
-   *     or has only rows of another period, if a required scope is missing, or if the account has
-   *     no jobs; nothing has changed. Otherwise as for {@link SettlementAdmin#applyReport}
+   *     or has only rows of another period, if a required scope or definition is missing, or if the
+   *     account has no jobs; nothing has changed. Otherwise as for {@link
+   *     SettlementAdmin#applyReport}
    */
   SettlementResult applyReport(Path report, Instant from, Instant to, AuditInfo audit)
       throws IOException;

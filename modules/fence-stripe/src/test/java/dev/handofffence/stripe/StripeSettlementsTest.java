@@ -200,10 +200,30 @@ class StripeSettlementsTest extends StripeFixture {
   }
 
   @Test
+  void unrecordedReturnOfAnUnknownContract_refusesTheReport_unlikeAChargeback() throws IOException {
+    pay(DEBIT);
+    deliver(stripe.update("pi_1", "succeeded"));
+    String chargedBack = run(CHARGE, CARD);
+    stripe.dispute(chargedBack, "fraudulent");
+    row("dispute", "dp_1", chargedBack, "card");
+    run(HOLD, CARD);
+    settlements = StripeSettlements.of(operator, account, definitions.subList(1, 3));
+    assertThat(check().agrees()).isTrue();
+
+    stripe.dispute("pi_1", "insufficient_funds");
+    row("dispute", "dp_2", "pi_1", BANK);
+    assertThatThrownBy(this::check).hasMessageContainingAll("pi_1", "contract charge");
+
+    settlements = StripeSettlements.of(operator, account, definitions);
+    check();
+    assertThat(job(CHARGE).effect()).isEqualTo(Effect.NO);
+  }
+
+  @Test
   void rowsOfAnUnknownContract_areLoggedOnce() throws IOException {
     pay(DEBIT);
     deliver(stripe.update("pi_1", "succeeded"));
-    stripe.dispute("pi_1", "insufficient_funds");
+    deliver(stripe.dispute("pi_1", "insufficient_funds"));
     row("charge", "py_1", "pi_1", BANK);
     row("dispute", "dp_1", "pi_1", BANK);
     row("charge", "ch_2", run(CAPTURE, run(HOLD, CARD)), "card");
