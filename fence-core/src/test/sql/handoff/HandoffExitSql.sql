@@ -55,6 +55,70 @@ select
 -- HandoffExitSql.CHECK_AND_COMMIT[1]
 COMMIT;
 
+-- HandoffExitSql.CHECK_AND_COMMIT_UNFLUSHED[0]
+select (
+  durable.stop_handoff(reason := coalesce(
+    case
+      when cast(
+        pg_catalog.pg_current_xact_id()
+        as varchar
+      ) <> :transaction_id then 'TRANSACTION_ENDED'
+      when coalesce(
+        pg_catalog.current_setting('durable.scopes', true),
+        ''
+      ) not in (
+        :scopes, :plain_scopes
+      ) then 'SCOPES_CHANGED'
+      when current_user <> :user then 'ROLE_CHANGED'
+      when pg_catalog.current_setting('transaction_read_only') <> 'off' then 'ACCESS_MODE_CHANGED'
+      when coalesce(
+        pg_catalog.current_setting('durable.handoff', true),
+        ''
+      ) <> :mark then 'SAVEPOINT_ROLLED_BACK'
+    end,
+    case
+      when pg_catalog.clock_timestamp() >= (pg_catalog.now() + interval '100 milliseconds') then durable.expired_limit(
+        job_scope := :scope_key,
+        job := cast(:work_id as uuid)
+      )
+    end
+  )) is null
+  and pg_catalog.set_config(
+    'durable.scopes',
+    :prior_scopes,
+    (
+      :had_scopes
+      or coalesce(
+        pg_catalog.current_setting('durable.scopes', true),
+        ''
+      ) = :scopes
+    )
+  ) is not null
+  and case
+    when pg_catalog.current_setting('search_path') = :search_path then ''
+    else pg_catalog.set_config(
+      'search_path',
+      :search_path,
+      (pg_catalog.set_config('search_path', null, true) <> :search_path)
+    )
+  end is not null
+  and case
+    when coalesce(
+      pg_catalog.current_setting('citus.version', true),
+      ''
+    ) = '' then pg_catalog.set_config('synchronous_commit', 'off', true)
+    else (case
+      when pg_catalog.current_setting('synchronous_commit') in (
+        'on', 'remote_apply'
+      ) then ''
+      else pg_catalog.set_config('synchronous_commit', 'on', true)
+    end || pg_catalog.set_config('client_min_messages', 'warning', true))
+  end is not null
+);
+
+-- HandoffExitSql.CHECK_AND_COMMIT_UNFLUSHED[1]
+COMMIT;
+
 -- HandoffExitSql.CHECK_AND_KEEP[0]: HandoffExitSql.SET_CHECK_SAVEPOINT
 -- HandoffExitSql.CHECK_AND_KEEP[1]: HandoffExitSql.CHECK
 -- HandoffExitSql.CHECK_AND_KEEP[2]: HandoffExitSql.RELEASE_CALLBACK

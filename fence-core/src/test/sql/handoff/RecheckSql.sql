@@ -1,3 +1,13 @@
+-- RecheckSql.CHECK_SERVER
+select
+  (case
+    when pg_catalog.current_setting('synchronous_commit') in (
+      'on', 'remote_apply'
+    ) then ''
+    else pg_catalog.set_config('synchronous_commit', 'on', true)
+  end || pg_catalog.set_config('client_min_messages', 'warning', true)),
+  durable.check_server();
+
 -- RecheckSql.CONFIGURE
 select
   pg_catalog.set_config('durable.scopes', :scopes, true),
@@ -11,23 +21,49 @@ select
   pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
   pg_catalog.set_config('jit', 'off', true);
 
+-- RecheckSql.FLUSH
+select durable.work.work_id
+from durable.work
+where (
+  durable.work.scope_key = :scope_key
+  and durable.work.work_id = any (
+    cast(
+      :job_work_id
+      as uuid[]
+    )
+  )
+)
+fetch next 1 rows only
+for key share skip locked;
+
 -- RecheckSql.LOCK_EPOCH
 select
   pg_catalog.set_config('lock_timeout', '1s', true),
   pg_catalog.pg_advisory_xact_lock_shared(7521414230330205697);
 
--- RecheckSql.READ_RECORD
-select durable.handoff.handoff_id
-from durable.handoff
-where (
-  durable.handoff.scope_key = :scope_key
-  and durable.handoff.work_id = cast(:work_id as uuid)
-  and durable.handoff.lease_generation = :lease_generation
-  and durable.handoff.handoff_id = :handoff_id
-);
+-- RecheckSql.READ_PAUSE
+select allot_claims.wait_seconds
+from durable.allot_claims(
+  cast(
+    :contract
+    as text[]
+  ),
+  cast(
+    :contracts
+    as bigint[]
+  ),
+  cast(
+    :scope_keys
+    as bigint[]
+  ),
+  0,
+  0
+)
+where allot_claims.reason = 'paused';
 
--- RecheckSql.READ_REFUSAL
+-- RecheckSql.READ_REFUSALS
 select
+  job.ordinality,
   case
     when s.disabled_at is not null then 'SCOPE_DISABLED'
     when w.work_id is null then 'WORK_NOT_FOUND'
@@ -41,26 +77,38 @@ select
     when p.state <> cast('admitted' as durable.permit_state) then 'PERMIT_ENDED'
     when d.may_send = false then 'EFFECT_CONFIRMED'
   end as refusal,
-  (pg_catalog.current_setting('transaction_read_only') = 'off') as is_primary
+  (pg_catalog.current_setting('transaction_read_only') = 'off') as is_primary,
+  (h.handoff_id is not null) as is_recorded
 from (
   select durable.scope.disabled_at
   from durable.scope
   where durable.scope.scope_key = :scope_key
 ) as s
-  left outer join (
+  cross join unnest(cast(
+    :job_work_id
+    as uuid[]
+  ), cast(
+    :job_generation
+    as int[]
+  ), cast(
+    :job_handoff_id
+    as bigint[]
+  )) with ordinality as job (work_id, generation, handoff_id, ordinality)
+  left outer join lateral (
     select durable.work.work_id, durable.work.final_state
     from durable.work
     where (
       durable.work.scope_key = :scope_key
-      and durable.work.work_id = cast(:work_id as uuid)
+      and durable.work.work_id = job.work_id
     )
+    offset 0 rows
   ) as w
     on true
-  left outer join (
+  left outer join lateral (
     select
       (
         durable.dispatch.state = cast('leased' as durable.dispatch_state)
-        and durable.dispatch.lease_generation = :lease_generation
+        and durable.dispatch.lease_generation = job.generation
         and durable.dispatch.lease_owner is not distinct from cast(:lease_owner as uuid)
       ) as matches_claim,
       durable.dispatch.may_send,
@@ -70,23 +118,44 @@ from (
     from durable.dispatch
     where (
       durable.dispatch.scope_key = :scope_key
-      and durable.dispatch.work_id = cast(:work_id as uuid)
+      and durable.dispatch.work_id = job.work_id
     )
+    offset 0 rows
   ) as d
     on true
-  left outer join (
+  left outer join lateral (
     select durable.permit.state
     from durable.permit
     where (
       durable.permit.scope_key = :scope_key
-      and durable.permit.work_id = cast(:work_id as uuid)
-      and durable.permit.lease_generation = :lease_generation
+      and durable.permit.work_id = job.work_id
+      and durable.permit.lease_generation = job.generation
     )
+    offset 0 rows
   ) as p
+    on true
+  left outer join lateral (
+    select durable.handoff.handoff_id
+    from durable.handoff
+    where (
+      durable.handoff.scope_key = :scope_key
+      and durable.handoff.work_id = job.work_id
+      and durable.handoff.lease_generation = job.generation
+      and durable.handoff.handoff_id = job.handoff_id
+    )
+    offset 0 rows
+  ) as h
     on true;
 
 -- RecheckSql.RECHECK[0]: RecheckSql.LOCK_EPOCH
 -- RecheckSql.RECHECK[1]: RecheckSql.CONFIGURE
 -- RecheckSql.RECHECK[2]: StoreSql.READ
--- RecheckSql.RECHECK[3]: RecheckSql.READ_RECORD
--- RecheckSql.RECHECK[4]: RecheckSql.READ_REFUSAL
+-- RecheckSql.RECHECK[3]: RecheckSql.READ_REFUSALS
+
+-- RecheckSql.RECHECK_BATCH[0]: RecheckSql.LOCK_EPOCH
+-- RecheckSql.RECHECK_BATCH[1]: RecheckSql.CONFIGURE
+-- RecheckSql.RECHECK_BATCH[2]: StoreSql.READ
+-- RecheckSql.RECHECK_BATCH[3]: RecheckSql.READ_REFUSALS
+-- RecheckSql.RECHECK_BATCH[4]: RecheckSql.CHECK_SERVER
+-- RecheckSql.RECHECK_BATCH[5]: RecheckSql.FLUSH
+-- RecheckSql.RECHECK_BATCH[6]: RecheckSql.READ_PAUSE

@@ -331,7 +331,9 @@ select
   found.idempotency_window,
   found.provider_safety,
   found.contract_name,
-  found.destination
+  found.destination,
+  found.has_reconciler,
+  found.lookup_delay
 from
   unnest(cast(
     :job_scope_key
@@ -350,8 +352,12 @@ from
       durable.route.idempotency_window,
       durable.route.provider_safety,
       durable.route.contract_name,
-      durable.route.destination
+      durable.route.destination,
+      (durable.reconciler.contract_name is not null) as has_reconciler,
+      durable.reconciler.lookup_delay
     from durable.route
+      left outer join durable.reconciler
+        on durable.reconciler.contract_name = durable.route.contract_name
     where (
       durable.route.scope_key = job.scope_key
       and durable.route.contract_name = (

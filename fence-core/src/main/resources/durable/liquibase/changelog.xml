@@ -61,10 +61,10 @@
   <changeSet id="V19" author="handoff-fence" dbms="postgresql">
     <sqlFile path="durable/migration/V19__requested_runs.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
   </changeSet>
-  <changeSet id="V19_1" author="handoff-fence" dbms="postgresql">
-    <sqlFile path="durable/migration/V19_1__spared_jobs.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
-  </changeSet>
   <changeSet id="V20" author="handoff-fence" dbms="postgresql">
-    <sqlFile path="durable/migration/V20__schema_version_2.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+    <sqlFile path="durable/migration/V20__spared_jobs.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  </changeSet>
+  <changeSet id="V21" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V21__schema_version_2.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
   </changeSet>
 </databaseChangeLog>

@@ -155,7 +155,10 @@ where (
     durable.permit.state = cast('applied' as durable.permit_state)
     or (
       durable.permit.state = cast('unknown' as durable.permit_state)
-      and durable.permit.report = cast('accepted' as durable.fact_kind)
+      and (
+        durable.permit.report = cast('accepted' as durable.fact_kind)
+        or durable.permit.code = 'pending'
+      )
     )
   )
 )
