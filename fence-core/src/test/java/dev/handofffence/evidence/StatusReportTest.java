@@ -110,6 +110,20 @@ class StatusReportTest {
   }
 
   @Test
+  void lateDeclinesOfARejectedFile_doNotFailItsAcceptedRetry() {
+    List<UUID> file = upload("a", 3, () -> Outcome.rejected("bad_file", "file-1"));
+    operator.retry(WorkFilter.all().includingRejected(), AUDIT);
+    send(ACCEPTS);
+
+    apply(statuses, file, i -> SettlementLine.rejected("bad_file", "first-" + i));
+    assertThat(jobs()).isEqualTo(Map.of("PENDING UNKNOWN", 3L));
+
+    apply(statuses, file, i -> SettlementLine.applied("second-" + i));
+    assertThat(jobs()).isEqualTo(Map.of("SUCCEEDED YES", 3L));
+    assertThat(operator.conflicts()).isEmpty();
+  }
+
+  @Test
   void jobsOfOtherFiles_areNeitherMissingNorChanged() {
     upload("paid", 2, () -> Outcome.applied("paid"));
     upload("accepted", 2, ACCEPTS);

@@ -9,6 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * if the provider had answered it with that one. Until then, it is an open request.
  */
 final class Acknowledgments {
+  private static final Pattern STOPPED =
+      Pattern.compile("DUR\\d+|canceled|send_time_limit_passed|account_changed|scope_unavailable");
+
   private final List<Permit> senders;
   private final List<Fact> reports;
 
@@ -49,14 +54,16 @@ final class Acknowledgments {
    * origin of any operation. If an upload has timed out, and the bank accepts the next one, the
    * decline of payment A may be about the first. The attempt then gets no name.
    *
-   * <p>If the earlier call was refused, it has left at most a declined operation behind. One that
-   * is pending or was paid must then be this attempt's. Such an operation is preferred in any case,
+   * <p>Even an earlier call that was refused can have left declined operations behind, whatever ID
+   * its refusal had: a bank rejects a file, and lists its transfers a day later. Only an operation
+   * that was paid must then be this attempt's. A first call prefers one that was pending or paid,
    * so that a stray decline beside it cannot end the job.
    */
   private Optional<String> nameOf(int attempt) {
-    List<Fact> unnamed =
-        only(reports, each -> isEarlierCall(each, attempt) && complete(each).reference() == null);
-    if (any(unnamed, each -> each.isRequest() && !each.isRejection())) {
+    List<Fact> earlier = only(reports, each -> isEarlierCall(each, attempt));
+    if (any(
+        earlier,
+        each -> each.isRequest() && !each.isRejection() && complete(each).reference() == null)) {
       return Optional.empty();
     }
     Map<String, List<Fact>> candidates = new LinkedHashMap<>();
@@ -67,19 +74,26 @@ final class Acknowledgments {
       }
     }
     candidates.values().removeIf(about -> !appearedWith(attempt, about));
+    Predicate<Fact> isOwn = each -> earlier.isEmpty() ? !each.isRejection() : each.is(Kind.APPLIED);
     return candidates.entrySet().stream()
-        .filter(operation -> any(operation.getValue(), each -> !each.isRejection()))
+        .filter(operation -> any(operation.getValue(), isOwn))
         .map(Map.Entry::getKey)
         .findFirst()
-        .or(() -> candidates.keySet().stream().filter(name -> unnamed.isEmpty()).findFirst());
+        .or(() -> candidates.keySet().stream().filter(name -> earlier.isEmpty()).findFirst());
   }
 
   private boolean isEarlierCall(Fact report, int attempt) {
     boolean isCall =
         report.isRequest()
             || (report.is(Kind.NOT_SENT)
+                && !wasStopped(report)
                 && any(senders, each -> each.generation() == report.generation()));
     return isCall && (report.generation() < attempt || report.source() == Fact.Source.LOST_ATTEMPT);
+  }
+
+  /** Whether the library itself has kept the attempt from calling, as for a pause or a shutdown. */
+  private static boolean wasStopped(Fact report) {
+    return report.code() != null && STOPPED.matcher(report.code()).matches();
   }
 
   /**

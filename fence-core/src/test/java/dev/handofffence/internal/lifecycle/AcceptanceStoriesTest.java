@@ -85,15 +85,22 @@ class AcceptanceStoriesTest {
   void retry_takesOnlyAnIdThatMustBeItsOwn() {
     Scenario.verify(
         """
-        manual: attempt pending, webhook rejected a, retry, attempt pending, webhook rejected b -> state failed, effect no, code rejected_b
+        manual: attempt pending, webhook rejected a, retry, attempt pending, webhook rejected b -> state awaiting_outcome, effect unknown
+        manual: attempt pending, webhook rejected a, retry, attempt pending, report accepted b, report rejected b -> effect unknown
+        manual: attempt pending, webhook rejected a, retry, attempt pending, report rejected b conclusive -> state failed, effect no
+        unkeyed: attempt rejected a, retry, attempt pending, lookup rejected b -> effect unknown
+        unkeyed: attempt rejected a, retry, attempt pending, webhook rejected b, wait 10m, lookup rejected -> state failed, effect no
         manual: attempt pending, webhook rejected a, retry, attempt pending, webhook applied b, webhook reversed b -> effect no, conflicts none
         [Acknowledgments.appearedWith] manual: attempt pending, report rejected a and rejected b, retry, attempt pending, report rejected b -> state awaiting_outcome, reference none
         manual: attempt pending, webhook rejected a, retry, attempt pending, webhook reversed a -> state awaiting_outcome, effect unknown
         manual: attempt rejected a, retry, attempt pending, webhook rejected a -> state awaiting_outcome
-        manual: attempt rejected a, retry, attempt pending, webhook rejected b -> state failed, effect no
+        manual: attempt rejected a, retry, attempt pending, webhook rejected b -> state awaiting_outcome, effect unknown
         [Acknowledgments.nameOf] manual: attempt rejected, retry, attempt pending, webhook rejected a -> state awaiting_outcome, effect unknown
         manual: attempt rejected, retry, attempt pending, webhook applied a, webhook reversed a -> effect no
         [Acknowledgments.isEarlierCall] manual: attempt retry_before_effect, wait 1m, attempt pending, webhook rejected a -> effect unknown
+        [Acknowledgments.wasStopped] manual: attempt requeued code=DUR176, attempt pending, webhook rejected a -> state failed, effect no
+        manual: attempt requeued code=canceled, attempt pending, webhook rejected a -> state failed, effect no
+        manual: attempt send_expired code=send_time_limit_passed, wait 1m, attempt pending, webhook rejected a -> effect no
         manual: claim, end retry_before_effect, wait 1m, attempt pending, webhook rejected a -> effect no
         manual: attempt ambiguous, resolve rejected, retry, attempt pending, webhook applied a, webhook reversed a -> effect unknown
         manual: attempt ambiguous, resolve rejected, retry, attempt pending, webhook applied a -> effect yes, conflicts none
