@@ -8,6 +8,7 @@ import static dev.handofffence.WorkState.SUSPENDED;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Effect;
+import dev.handofffence.Evidence;
 import dev.handofffence.evidence.Bank.Reply;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
@@ -108,6 +109,31 @@ class SparedJobsTest {
     shop.settle();
 
     // The key of a loss of the first failover would have expired.
+    assertThat(shop.state("later")).isEqualTo(SUCCEEDED);
+  }
+
+  @Test
+  void jobOfAnEarlierReplayPeriod_getsNoSecondLossForThatFailover() {
+    shop.deploy(PROVIDER_KEYED);
+    shop.attempt("before-the-first");
+    shop.disconnectStandby();
+    shop.failOver();
+    shop.run();
+    shop.enqueue("later", request -> request.delay(DELAY));
+    shop.run();
+    shop.advance(Duration.ofMinutes(10));
+    operator.resolve(WorkFilter.byKey("later"), Evidence.ruledOut(), AUDIT);
+    shop.acknowledgeFailover();
+    shop.advance(DELAY.minusHours(1));
+    shop.attempt("before-the-second");
+    shop.disconnectStandby();
+    shop.failOver();
+    shop.run();
+    assertThat(shop.state("later")).isEqualTo(READY);
+
+    shop.advance(Duration.ofHours(1));
+    shop.settle();
+
     assertThat(shop.state("later")).isEqualTo(SUCCEEDED);
   }
 
