@@ -95,6 +95,7 @@ class SparedJobsTest {
     shop.enqueue("later", request -> request.delay(DELAY));
     shop.advance(Duration.ofMinutes(1));
     shop.attempt("before-the-first");
+    shop.enqueue("of-the-loss-interval", request -> request.delay(DELAY));
     shop.disconnectStandby();
     shop.failOver();
     shop.run();
@@ -110,6 +111,7 @@ class SparedJobsTest {
 
     // The key of a loss of the first failover would have expired.
     assertThat(shop.state("later")).isEqualTo(SUCCEEDED);
+    assertThat(shop.state("of-the-loss-interval")).isEqualTo(SUCCEEDED);
   }
 
   @Test
