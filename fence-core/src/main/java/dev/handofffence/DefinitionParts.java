@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Consumer;
 
 /**
  * The contents of a {@link WorkDefinition}, for the library's own modules. Applications do not need
@@ -63,6 +62,14 @@ public sealed interface DefinitionParts<P, R> permits DefaultWorkDefinition {
   Optional<Batching<P, R>> batching();
 
   /**
+   * {@return an executor that runs this definition's handoff, and then another call} The definition
+   * must have {@link #batching}.
+   *
+   * @param call receives the value of the authorization if the job may send
+   */
+  WorkExecutor<P, R> executorCalling(WorkDefinition.ValueCall<P, Object, R> call);
+
+  /**
    * Returns a definition with this one's contract, handoff and batch size, and with another call.
    * It has no reconciler, callback or account, so that the test kit can add decorated ones.
    *
@@ -86,13 +93,6 @@ public sealed interface DefinitionParts<P, R> permits DefaultWorkDefinition {
 
     /** {@return how long a background worker waits for more jobs} */
     Duration gatherTime();
-
-    /**
-     * {@return an executor that runs only the handoff} If the job may send, its exit is ambiguous.
-     *
-     * @param onPrepared receives the value of the authorization if the job may send
-     */
-    WorkExecutor<P, R> handOff(Consumer<Object> onPrepared);
 
     /** {@return the call, which takes the members with the values of their authorizations} */
     WorkDefinition.BatchCall<Map<Work<P, R>, Object>, P, R> call();

@@ -3,6 +3,7 @@ package dev.handofffence.operator;
 import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
+import dev.handofffence.internal.validation.Arguments;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
@@ -40,7 +41,10 @@ public sealed interface Settlement permits DefaultSettlement {
    *     period ends after its start
    */
   static Settlement of(Set<String> contracts, Instant from, Instant to) {
-    return DefaultSettlement.of(contracts, from, to);
+    Instant start = Arguments.startTime("from", from);
+    Instant end = Arguments.startTime("to", to);
+    Arguments.period(start, end);
+    return new DefaultSettlement(contracts, start, end, Optional.empty(), false);
   }
 
   /**

@@ -4,23 +4,19 @@ import static java.util.Objects.requireNonNull;
 
 import dev.handofffence.CancellationSource;
 import dev.handofffence.CancellationToken;
-import dev.handofffence.DefinitionParts.Batching;
 import dev.handofffence.Problem;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExecutor;
 import dev.handofffence.WorkExit;
-import dev.handofffence.WorkListener;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.handoff.Invocation;
-import dev.handofffence.internal.handoff.InvocationBinder;
-import dev.handofffence.internal.handoff.Rechecks;
+import dev.handofffence.internal.handoff.SendWindow;
 import dev.handofffence.internal.handoff.SharedSend;
 import dev.handofffence.internal.lifecycle.Exit;
 import dev.handofffence.internal.log.ApplicationError;
 import dev.handofffence.internal.loop.BoundScope;
 import dev.handofffence.internal.loop.Registration;
-import dev.handofffence.internal.loop.WorkerConfig;
 import dev.handofffence.internal.store.Claim;
 import java.time.Duration;
 import java.util.Collections;
@@ -32,7 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,19 +41,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class Batch<P, R> {
 
-  /** The listener learns of an attempt only when its exit is known; see {@link Member#end}. */
-  private static final WorkListener SILENT = new WorkListener() {};
-
   private static final String CLOSED = "batch_closed";
 
+  private final Invoker invoker;
   private final Registration<P, R> registration;
   private final WorkContract<P, R> contract;
-  private final Batching<P, R> batching;
-  private final WorkerConfig config;
-  private final Invoker invoker;
-  private final InvocationBinder binder;
-  private final Rechecks rechecks;
-  private final Exits exits;
+  private final BatchIntake intake;
 
   /** How long a member can wait for the call. Its attempt must not time out before that. */
   private final long maxWaitNanos;
@@ -68,21 +57,11 @@ final class Batch<P, R> {
   /** Whether the call has begun, so that no member can leave. Guarded by this. */
   private boolean isCalled;
 
-  Batch(
-      Registration<P, R> registration,
-      WorkerConfig config,
-      Invoker invoker,
-      InvocationBinder binder,
-      Rechecks rechecks,
-      Exits exits) {
+  Batch(Invoker invoker, Registration<P, R> registration, BatchIntake intake) {
+    this.invoker = invoker;
     this.registration = registration;
     this.contract = registration.contract();
-    this.batching = registration.parts().batching().orElseThrow();
-    this.config = config;
-    this.invoker = invoker;
-    this.binder = binder;
-    this.rechecks = rechecks;
-    this.exits = exits;
+    this.intake = intake;
     this.maxWaitNanos =
         Math.min(contract.sendTimeLimit().toNanos(), contract.timeout().toNanos() / 2);
   }
@@ -109,6 +88,13 @@ final class Batch<P, R> {
       return requireNonNull(work);
     }
 
+    /** Takes the place of the provider call after a committed handoff. */
+    WorkExit<R> notePrepared(Work<P, R> job, Object value) {
+      work = (RunningWork<P, R>) job;
+      authorized = value;
+      return WorkExit.ambiguous("send_incomplete");
+    }
+
     /** Queues the outcome. Listeners expect no other attempt between a start and its end. */
     void end() {
       attempt.setRunning(false);
@@ -121,23 +107,23 @@ final class Batch<P, R> {
     private void tellListener() {
       long waited = attempt.work().waitedNanos() + waitedForStart;
       long elapsed = attempt.nanosSinceClaim() - waitedForStart;
-      config.listener().onAttemptStarted(attempt.event(WorkState.LEASED, null, waited));
-      config.listener().onAttemptFinished(attempt.outcomeEvent(WorkState.LEASED, elapsed));
+      invoker.config.listener().onAttemptStarted(attempt.event(WorkState.LEASED, null, waited));
+      invoker.config.listener().onAttemptFinished(attempt.outcomeEvent(WorkState.LEASED, elapsed));
     }
   }
 
-  void run(Attempt leader, BatchIntake intake) {
+  void run() {
     long closesAt = System.nanoTime() + maxWaitNanos / 2;
     try (CancellationSource overdue = new CancellationSource()) {
       // By then, every member has expired, except one whose handoff is still running.
       CancellationToken timer = overdue.cancelAfter(Duration.ofNanos(maxWaitNanos * 3 / 2)).token();
-      CancellationToken.Registration unused = timer.onCancel(() -> close(intake));
-      Attempt next = leader;
+      CancellationToken.Registration unused = timer.onCancel(this::close);
+      Attempt next = intake.leader;
       while (next != null) {
         handOff(new Member(next));
         next = closesAt - System.nanoTime() > 0 ? intake.next() : null;
       }
-      close(intake);
+      close();
       members().stream().findFirst().ifPresent(first -> send(first.work()));
     } finally {
       intake.close(Exit.REQUEUED, CLOSED);
@@ -147,15 +133,10 @@ final class Batch<P, R> {
 
   private void handOff(Member member) {
     Attempt attempt = member.attempt;
-    WorkExecutor<P, R> executor =
-        job -> {
-          member.work = (RunningWork<P, R>) job;
-          member.work().invocation.deferFlush();
-          return batching.handOff(value -> member.authorized = value).execute(job);
-        };
+    WorkExecutor<P, R> executor = registration.parts().executorCalling(member::notePrepared);
     attempt.setRunning(true);
     try {
-      attempt.event().runWithMdc(() -> invoker.invoke(attempt, registration, executor, SILENT));
+      attempt.event().runWithMdc(() -> invoker.invoke(attempt, registration, executor));
     } finally {
       if (member.authorized == null) {
         member.end();
@@ -170,17 +151,18 @@ final class Batch<P, R> {
       members.add(member);
     }
     CancellationToken.Registration unused =
-        member.attempt.token().onCancel(() -> refuse(member, SharedSend.CANCELED));
+        member.attempt.token().onCancel(() -> refuse(member, SendWindow.CANCELED));
   }
 
   /** Starts no more handoffs, and makes the members leave that have waited too long. */
-  private void close(BatchIntake intake) {
+  private void close() {
     intake.close(Exit.REQUEUED, CLOSED);
-    for (Member member : members()) {
-      if (member.work().invocation.nanosSinceHandoff() >= maxWaitNanos) {
-        refuse(member, SharedSend.EXPIRED);
-      }
-    }
+    refuseIf(
+        each -> each.work().invocation.nanosSinceHandoff() >= maxWaitNanos, SendWindow.EXPIRED);
+  }
+
+  private void refuseIf(Predicate<Member> condition, String code) {
+    members().stream().filter(condition).forEach(each -> refuse(each, code));
   }
 
   private void refuse(Member member, String code) {
@@ -222,12 +204,15 @@ final class Batch<P, R> {
             contract.sendTimeLimit(),
             contract.providerSafety(),
             this::isCurrentAt,
-            (unused, keepsWaiting) -> recheck(first.attempt, keepsWaiting));
-    var send = new SharedSend(binder.prepare(first.attempt.claim(), limits), first.invocation);
+            (unused, keepsWaiting) -> recheck(keepsWaiting),
+            /* defersFlush= */ false);
+    Invocation ofAll = invoker.binder.prepare(first.attempt.claim(), limits);
     try (scope;
         CancellationSource leaseLoss = new CancellationSource()) {
-      WorkExit<R> ofAll = send.call(() -> call(leaseLoss), leaseLoss.token(), this::failAll);
-      takeMembers().forEach(member -> setOutcome(member, send, ofAll));
+      SharedSend<R> send =
+          SharedSend.call(
+              ofAll, first.invocation, () -> call(leaseLoss), leaseLoss.token(), this::failAll);
+      takeMembers().forEach(member -> setOutcome(member, send));
     }
   }
 
@@ -247,13 +232,12 @@ final class Batch<P, R> {
   }
 
   /** Makes the members leave that the store refuses. If they no longer can, stops the batch. */
-  private Optional<Problem> recheck(Attempt first, BooleanSupplier keepsWaiting) {
+  private Optional<Problem> recheck(BooleanSupplier keepsWaiting) {
     List<Member> asked = members();
     List<Invocation> handoffs = asked.stream().map(each -> each.work().invocation).toList();
+    long key = intake.leader.contractRow().key();
     Map<Claim, Problem> refusals =
-        asked.isEmpty()
-            ? Map.of()
-            : rechecks.refusals(handoffs, contract.name(), first.contractRow().key(), keepsWaiting);
+        invoker.rechecks.refusals(handoffs, contract.name(), key, keepsWaiting);
     for (Member member : asked) {
       Problem problem = refusals.get(member.attempt.claim());
       if (problem != null) {
@@ -268,9 +252,7 @@ final class Batch<P, R> {
   /** Calls the application, and returns the exit of the members for which it has no answer. */
   private WorkExit<R> call(CancellationSource leaseLoss) throws Exception {
     long now = System.nanoTime();
-    members().stream()
-        .filter(each -> !Invoker.isCurrent(each.attempt, now))
-        .forEach(each -> refuse(each, SharedSend.CANCELED));
+    refuseIf(each -> !Invoker.isCurrent(each.attempt, now), SendWindow.CANCELED);
     List<Member> sent = takeMembers();
     Map<Work<P, R>, Object> values = new LinkedHashMap<>();
     for (Member member : sent) {
@@ -280,38 +262,36 @@ final class Batch<P, R> {
           member.attempt.leaseToken().onCancel(leaseLoss::cancel);
     }
     if (!sent.isEmpty()) {
-      var answers = batching.call().call(Collections.unmodifiableMap(values));
+      var call = registration.parts().batching().orElseThrow().call();
+      var answers = call.call(Collections.unmodifiableMap(values));
       requireNonNull(answers, "The call of sendBatch() returned null instead of a function");
-      sent.forEach(member -> member.answer = answerOf(member, answers));
+      for (Member member : sent) {
+        try {
+          member.answer = answers.apply(member.work());
+        } catch (RuntimeException e) {
+          member.attempt.failed(e);
+          member.answer = SharedSend.exitOf(e);
+        }
+      }
     }
     return WorkExit.ambiguous("no_exit");
   }
 
-  private @Nullable WorkExit<R> answerOf(
-      Member member, Function<Work<P, R>, @Nullable WorkExit<R>> answers) {
-    try {
-      return answers.apply(member.work());
-    } catch (RuntimeException e) {
-      member.attempt.failed(e);
-      return SharedSend.exitOf(e);
-    }
-  }
-
   private void failAll(Throwable thrown) {
-    ApplicationError redacted = config.redact(thrown);
+    ApplicationError redacted = invoker.config.redact(thrown);
     takeMembers().forEach(each -> each.attempt.failed(thrown, redacted));
   }
 
-  private void setOutcome(Member member, SharedSend send, WorkExit<R> ofAll) {
+  private void setOutcome(Member member, SharedSend<R> send) {
     Attempt attempt = member.attempt;
-    WorkExit<R> given = member.answer == null ? ofAll : member.answer;
+    WorkExit<R> given = member.answer == null ? send.exit() : member.answer;
     given.explanation().ifPresent(attempt::explain);
-    WorkExit<R> exit = send.correct(given);
-    String refusal = send.refusal();
+    WorkExit<R> exit = send.window().correct(given);
+    String refusal = send.window().noticedRefusal();
     if (refusal != null && exit.kind() == WorkExit.Kind.RETRY_BEFORE_EFFECT) {
       Exits.applyRefusal(attempt, reasonOf(member, refusal));
     } else {
-      exits.applyExit(member.work(), contract, exit);
+      invoker.exits.applyExit(member.work(), contract, exit);
     }
     attempt.ending().error().ifPresent(error -> invoker.log(attempt, error, refusal != null));
   }
@@ -323,7 +303,7 @@ final class Batch<P, R> {
       return own;
     }
     boolean isOfAnother =
-        refusalOfBatch.equals(SharedSend.CANCELED)
+        refusalOfBatch.equals(SendWindow.CANCELED)
             && Invoker.isCurrent(member.attempt, System.nanoTime());
     return isOfAnother ? Problem.BATCH_STOPPED.code() : refusalOfBatch;
   }

@@ -16,9 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BatchIntake {
 
-  private final Attempt leader;
+  final Attempt leader;
   private final Predicate<BatchIntake> claimMore;
-  private final Runnable onClose;
   private final Queue<Attempt> waiting = new ConcurrentLinkedQueue<>();
   private final CountDownLatch closed = new CountDownLatch(1);
 
@@ -30,12 +29,10 @@ public final class BatchIntake {
    *
    * @param claimMore adds followers, and returns false if it could not ask for any
    */
-  public BatchIntake(
-      Attempt leader, int maxSize, Predicate<BatchIntake> claimMore, Runnable onClose) {
+  public BatchIntake(Attempt leader, int maxSize, Predicate<BatchIntake> claimMore) {
     this.leader = leader;
     this.room = maxSize - 1;
     this.claimMore = claimMore;
-    this.onClose = onClose;
     leader.setBatch(this);
   }
 
@@ -48,10 +45,6 @@ public final class BatchIntake {
     follower.setBatch(this);
     waiting.add(follower);
     room--;
-  }
-
-  boolean isLedBy(Attempt attempt) {
-    return leader.equals(attempt);
   }
 
   /** Returns the next follower, or null if there is none. */
@@ -69,7 +62,7 @@ public final class BatchIntake {
     for (Attempt each = waiting.poll(); each != null; each = waiting.poll()) {
       each.requeue(exit, code);
     }
-    onClose.run();
+    leader.owner().wakeDispatcher();
   }
 
   public boolean isClosed() {

@@ -34,7 +34,6 @@ final class Batches {
   private final FairScheduler scheduler;
   private final FlowWaits waits;
   private final BiPredicate<BatchIntake, Deque<PartitionCursor>> claimMore;
-  private final Runnable onClose;
   private final Map<Backlog, Filling> filling = new HashMap<>();
 
   /** A batch, and the partitions that may have more jobs for it. */
@@ -49,15 +48,13 @@ final class Batches {
       LoopContext context,
       FairScheduler scheduler,
       FlowWaits waits,
-      BiPredicate<BatchIntake, Deque<PartitionCursor>> claimMore,
-      Runnable onClose) {
+      BiPredicate<BatchIntake, Deque<PartitionCursor>> claimMore) {
     this.registrations = context.config().registrations();
     this.contracts = context.leases().contracts();
     this.isBackground = context.isBackground();
     this.scheduler = scheduler;
     this.waits = waits;
     this.claimMore = claimMore;
-    this.onClose = onClose;
   }
 
   /** Returns the settings of a contract's {@code sendBatch}, or null if it has none. */
@@ -99,8 +96,7 @@ final class Batches {
         .partitionsOf(attempt.backlog())
         .forEach(each -> partitions.add(new PartitionCursor(each, PartitionCursor.FIRST)));
     var intake =
-        new BatchIntake(
-            attempt, batching.maxSize(), own -> claimMore.test(own, partitions), onClose);
+        new BatchIntake(attempt, batching.maxSize(), own -> claimMore.test(own, partitions));
     filling.put(attempt.backlog(), new Filling(intake, partitions));
     return true;
   }

@@ -72,9 +72,13 @@ public final class Rechecks {
             .toList();
     SqlFunction<Map<Claim, Problem>> query =
         c -> RecheckSql.refusalsOfBatch(c, store, jobs, contract, contractKey);
-    return ask(jobs.get(0).claim(), query, keepsWaiting)
-        .orElseGet(
-            () -> jobs.stream().collect(toMap(Prepared::claim, job -> Problem.STORE_UNAVAILABLE)));
+    return jobs.isEmpty()
+        ? Map.of()
+        : ask(jobs.get(0).claim(), query, keepsWaiting)
+            .orElseGet(
+                () ->
+                    jobs.stream()
+                        .collect(toMap(Prepared::claim, job -> Problem.STORE_UNAVAILABLE)));
   }
 
   /** Returns the store's answer, or empty if the caller has stopped waiting. */

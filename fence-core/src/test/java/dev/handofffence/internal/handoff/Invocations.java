@@ -43,6 +43,7 @@ public final class Invocations {
             Duration.ofDays(1),
             ProviderSafety.IDEMPOTENT,
             now -> true,
-            (handoffId, keepsWaiting) -> Optional.empty()));
+            (handoffId, keepsWaiting) -> Optional.empty(),
+            /* defersFlush= */ false));
   }
 }
