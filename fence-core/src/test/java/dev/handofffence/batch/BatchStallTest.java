@@ -15,6 +15,9 @@ import dev.handofffence.WorkDefinition;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.worker.Worker;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -24,6 +27,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests batches whose handoffs or calls are slow or hang, and the shutdown of their worker. */
 @Tag("slow")
@@ -113,6 +118,28 @@ class BatchStallTest extends BatchFixture {
 
     assertAllPaid(6);
     assertThat(bank.lookups).hasValue(0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void lockedSeller_costsNoOtherMemberItsFile(int locked) throws SQLException {
+    payouts.contract = payouts.contract.sendTimeLimit(Duration.ofSeconds(10)); // the default
+    for (int seller = 1; seller <= 5; seller++) {
+      payouts.enqueue(queue, seller, seller, request -> request);
+    }
+
+    try (Connection other = store.database.runtime().getConnection();
+        Statement statement = other.createStatement()) {
+      other.setAutoCommit(false);
+      statement.execute("UPDATE public.seller SET budget = 1 WHERE id = " + locked);
+      run(5);
+      other.rollback();
+    }
+
+    assertThat(bank.files).containsExactly(4);
+    assertThat(historyOf("" + locked)).contains("handoff_lock_timeout");
+    settle();
+    assertAllPaid(5);
   }
 
   @Test

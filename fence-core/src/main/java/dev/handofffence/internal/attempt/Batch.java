@@ -27,7 +27,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -41,14 +40,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class Batch<P, R> {
 
-  private static final String CLOSED = "batch_closed";
-
   private final Invoker invoker;
   private final Registration<P, R> registration;
   private final WorkContract<P, R> contract;
   private final BatchIntake intake;
-
-  /** How long a member can wait for the call. Its attempt must not time out before that. */
   private final long maxWaitNanos;
 
   /** In the order of their handoffs. Guarded by this. */
@@ -62,8 +57,12 @@ final class Batch<P, R> {
     this.registration = registration;
     this.contract = registration.contract();
     this.intake = intake;
-    this.maxWaitNanos =
-        Math.min(contract.sendTimeLimit().toNanos(), contract.timeout().toNanos() / 2);
+    this.maxWaitNanos = maxWait(contract).toNanos();
+  }
+
+  /** Returns how long a member can wait for the call. Its attempt must not time out before that. */
+  static Duration maxWait(WorkContract<?, ?> contract) {
+    return Collections.min(List.of(contract.sendTimeLimit(), contract.timeout().dividedBy(2)));
   }
 
   /**
@@ -126,7 +125,7 @@ final class Batch<P, R> {
       close();
       members().stream().findFirst().ifPresent(first -> send(first.work()));
     } finally {
-      intake.close(Exit.REQUEUED, CLOSED);
+      close();
       takeMembers().forEach(Member::end);
     }
   }
@@ -156,7 +155,7 @@ final class Batch<P, R> {
 
   /** Starts no more handoffs, and makes the members leave that have waited too long. */
   private void close() {
-    intake.close(Exit.REQUEUED, CLOSED);
+    intake.close(Exit.REQUEUED, "batch_closed");
     refuseIf(
         each -> each.work().invocation.nanosSinceHandoff() >= maxWaitNanos, SendWindow.EXPIRED);
   }
@@ -166,17 +165,17 @@ final class Batch<P, R> {
   }
 
   private void refuse(Member member, String code) {
-    leave(member, attempt -> Exits.applyRefusal(attempt, code));
+    leave(member, Exits.retryExit(member.attempt, Optional.of(code)), code);
   }
 
   /** Ends a member that has not sent. Does nothing once the call has begun. */
-  private void leave(Member member, Consumer<Attempt> setOutcome) {
+  private void leave(Member member, Exit exit, String code) {
     synchronized (this) {
       if (isCalled || !members.remove(member)) {
         return;
       }
     }
-    setOutcome.accept(member.attempt);
+    member.attempt.ending().set(exit, code);
     member.end();
   }
 
@@ -196,7 +195,7 @@ final class Batch<P, R> {
       leaveIfAccountChanged(registration.destination(first.scope()));
       scope = first.bindScope();
     } catch (Throwable e) {
-      members().forEach(m -> leave(m, a -> a.ending().set(Exit.UNAVAILABLE, "scope_unavailable")));
+      members().forEach(each -> leave(each, Exit.UNAVAILABLE, "scope_unavailable"));
       return;
     }
     var limits =
@@ -205,7 +204,7 @@ final class Batch<P, R> {
             contract.providerSafety(),
             this::isCurrentAt,
             (unused, keepsWaiting) -> recheck(keepsWaiting),
-            /* defersFlush= */ false);
+            /* batchWait= */ null);
     Invocation ofAll = invoker.binder.prepare(first.attempt.claim(), limits);
     try (scope;
         CancellationSource leaseLoss = new CancellationSource()) {
@@ -220,7 +219,7 @@ final class Batch<P, R> {
   private void leaveIfAccountChanged(String destination) {
     for (Member member : members()) {
       if (!destination.equals(member.attempt.work().declaration().destination())) {
-        leave(member, attempt -> attempt.ending().set(Exit.POSTPONED, "account_changed"));
+        leave(member, Exit.POSTPONED, "account_changed");
       }
     }
   }
@@ -289,7 +288,8 @@ final class Batch<P, R> {
     WorkExit<R> exit = send.window().correct(given);
     String refusal = send.window().noticedRefusal();
     if (refusal != null && exit.kind() == WorkExit.Kind.RETRY_BEFORE_EFFECT) {
-      Exits.applyRefusal(attempt, reasonOf(member, refusal));
+      String reason = reasonOf(member, refusal);
+      attempt.ending().set(Exits.retryExit(attempt, Optional.of(reason)), reason);
     } else {
       invoker.exits.applyExit(member.work(), contract, exit);
     }

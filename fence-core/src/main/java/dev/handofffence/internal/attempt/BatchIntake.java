@@ -33,7 +33,7 @@ public final class BatchIntake {
     this.leader = leader;
     this.room = maxSize - 1;
     this.claimMore = claimMore;
-    leader.setBatch(this);
+    leader.batch = this;
   }
 
   /** Returns how many more followers may be added. */
@@ -42,7 +42,7 @@ public final class BatchIntake {
   }
 
   public void add(Attempt follower) {
-    follower.setBatch(this);
+    follower.batch = this;
     waiting.add(follower);
     room--;
   }

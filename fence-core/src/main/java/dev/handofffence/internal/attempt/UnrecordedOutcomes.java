@@ -12,10 +12,10 @@ import java.util.function.ToIntFunction;
  * section 4). Thread-safe.
  *
  * <p>Recording an outcome can read all permits of its job, one per claim. A job is <em>old</em> if
- * it may have been claimed {@linkplain Attempt#mayHaveLongHistory many times}, which makes it slow
- * to record. Too many ordinary outcomes stop all of the worker's claims. Those of old jobs are
- * counted separately, so that they stop only the claims of their own backlog or contract. So are
- * those of a batch, which arrive by the thousand.
+ * it may have been claimed {@linkplain Attempt#isSlowToRecord many times}, which makes it slow to
+ * record. Too many ordinary outcomes stop all of the worker's claims. Those of old jobs are counted
+ * separately, so that they stop only the claims of their own backlog or contract. So are those of a
+ * batch, which arrive by the thousand.
  */
 final class UnrecordedOutcomes {
 
@@ -35,7 +35,7 @@ final class UnrecordedOutcomes {
   }
 
   private Set<Attempt> setOf(Attempt attempt) {
-    return attempt.mayHaveLongHistory() || attempt.isFollower() ? old : ordinary;
+    return attempt.isSlowToRecord() ? old : ordinary;
   }
 
   /** Whether the worker must claim nothing. */

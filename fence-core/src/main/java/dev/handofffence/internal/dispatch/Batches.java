@@ -4,12 +4,10 @@ import dev.handofffence.DefinitionParts.Batching;
 import dev.handofffence.internal.attempt.Attempt;
 import dev.handofffence.internal.attempt.BatchIntake;
 import dev.handofffence.internal.claim.Backlog;
-import dev.handofffence.internal.claim.ContractTable;
 import dev.handofffence.internal.claim.FlowWaits;
 import dev.handofffence.internal.claim.Partition;
 import dev.handofffence.internal.claim.PartitionCursor;
 import dev.handofffence.internal.loop.LoopContext;
-import dev.handofffence.internal.loop.Registrations;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -28,16 +26,14 @@ final class Batches {
 
   private static final Duration MAX_WAIT = Duration.ofMillis(200);
 
-  private final Registrations registrations;
-  private final ContractTable contracts;
-  private final boolean isBackground;
+  private final LoopContext context;
   private final FairScheduler scheduler;
   private final FlowWaits waits;
   private final BiPredicate<BatchIntake, Deque<PartitionCursor>> claimMore;
   private final Map<Backlog, Filling> filling = new HashMap<>();
 
   /** A batch, and the partitions that may have more jobs for it. */
-  private record Filling(BatchIntake intake, Deque<PartitionCursor> partitions) {}
+  private record Filling(Backlog backlog, BatchIntake intake, Deque<PartitionCursor> partitions) {}
 
   /**
    * Creates the batches of a dispatcher.
@@ -49,9 +45,7 @@ final class Batches {
       FairScheduler scheduler,
       FlowWaits waits,
       BiPredicate<BatchIntake, Deque<PartitionCursor>> claimMore) {
-    this.registrations = context.config().registrations();
-    this.contracts = context.leases().contracts();
-    this.isBackground = context.isBackground();
+    this.context = context;
     this.scheduler = scheduler;
     this.waits = waits;
     this.claimMore = claimMore;
@@ -59,7 +53,8 @@ final class Batches {
 
   /** Returns the settings of a contract's {@code sendBatch}, or null if it has none. */
   @Nullable Batching<?, ?> of(long contractKey) {
-    return registrations.get(contracts.get(contractKey).name()).parts().batching().orElse(null);
+    String name = context.leases().contracts().get(contractKey).name();
+    return context.config().registrations().get(name).parts().batching().orElse(null);
   }
 
   /**
@@ -71,9 +66,9 @@ final class Batches {
     if (batching == null) {
       return false;
     }
-    Backlog backlog = contracts.backlogOf(partition);
+    Backlog backlog = context.leases().contracts().backlogOf(partition);
     long gatheredAt = scheduler.foundAt(backlog) + batching.gatherTime().toNanos();
-    boolean isGathering = isBackground && gatheredAt - System.nanoTime() > 0;
+    boolean isGathering = context.isBackground() && gatheredAt - System.nanoTime() > 0;
     if (isGathering) {
       waits.skipUntil(partition, gatheredAt);
     }
@@ -97,7 +92,7 @@ final class Batches {
         .forEach(each -> partitions.add(new PartitionCursor(each, PartitionCursor.FIRST)));
     var intake =
         new BatchIntake(attempt, batching.maxSize(), own -> claimMore.test(own, partitions));
-    filling.put(attempt.backlog(), new Filling(intake, partitions));
+    filling.put(attempt.backlog(), new Filling(attempt.backlog(), intake, partitions));
     return true;
   }
 
@@ -106,13 +101,11 @@ final class Batches {
    * other goes on at once.
    */
   void refresh() {
-    for (var each = filling.entrySet().iterator(); each.hasNext(); ) {
-      Map.Entry<Backlog, Filling> batch = each.next();
-      if (batch.getValue().intake.isClosed()) {
-        if (batch.getValue().partitions.isEmpty()) {
-          scheduler.forget(batch.getKey());
-        }
-        each.remove();
+    for (Filling batch :
+        filling.values().stream().filter(each -> each.intake.isClosed()).toList()) {
+      filling.remove(batch.backlog);
+      if (batch.partitions.isEmpty()) {
+        scheduler.forget(batch.backlog);
       }
     }
   }

@@ -1,5 +1,7 @@
 package dev.handofffence.internal.handoff;
 
+import static java.util.Objects.requireNonNullElse;
+
 import dev.handofffence.internal.validation.Arguments;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +33,14 @@ public record HandoffTimeouts(
           "handoffLockTimeout must be less than handoffStatementTimeout (%s), but was %s"
               .formatted(Arguments.format(statementTimeout), Arguments.format(lock)));
     }
+  }
+
+  /** Returns timeouts under which no wait for a lock is longer than the limit. */
+  HandoffTimeouts withLockAtMost(Duration limit) {
+    boolean isShortest =
+        limit.compareTo(requireNonNullElse(lock, DEFAULT_LOCK)) < 0
+            && limit.compareTo(requireNonNullElse(statement, DEFAULT_STATEMENT)) < 0;
+    return isShortest ? new HandoffTimeouts(limit, statement, idle) : this;
   }
 
   private static void requireInRange(String name, @Nullable Duration timeout) {

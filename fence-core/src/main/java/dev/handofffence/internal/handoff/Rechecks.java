@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
@@ -56,8 +57,9 @@ public final class Rechecks {
    * Problem#STORE_UNAVAILABLE}.
    */
   public Optional<Problem> refusal(Claim claim, long handoffId, BooleanSupplier keepsWaiting) {
-    return ask(claim, c -> RecheckSql.refusal(c, store, claim, handoffId), keepsWaiting)
-        .orElse(Optional.of(Problem.STORE_UNAVAILABLE));
+    List<Prepared> job = List.of(new Prepared(claim, handoffId));
+    return Optional.ofNullable(
+        ask(job, c -> RecheckSql.refusals(c, store, job), keepsWaiting).get(claim));
   }
 
   /**
@@ -65,26 +67,18 @@ public final class Rechecks {
    * If they are paused, their problem is {@link Problem#BATCH_STOPPED}.
    */
   public Map<Claim, Problem> refusals(
-      List<Invocation> members, String contract, long contractKey, BooleanSupplier keepsWaiting) {
+      List<Invocation> members, String contract, long key, BooleanSupplier keepsWaiting) {
     List<Prepared> jobs =
         members.stream()
             .map(m -> new Prepared(m.claim(), Objects.requireNonNull(m.window()).handoffId()))
             .toList();
-    SqlFunction<Map<Claim, Problem>> query =
-        c -> RecheckSql.refusalsOfBatch(c, store, jobs, contract, contractKey);
-    return jobs.isEmpty()
-        ? Map.of()
-        : ask(jobs.get(0).claim(), query, keepsWaiting)
-            .orElseGet(
-                () ->
-                    jobs.stream()
-                        .collect(toMap(Prepared::claim, job -> Problem.STORE_UNAVAILABLE)));
+    return ask(jobs, c -> RecheckSql.refusalsOfBatch(c, store, jobs, contract, key), keepsWaiting);
   }
 
-  /** Returns the store's answer, or empty if the caller has stopped waiting. */
-  private <T> Optional<T> ask(Claim claim, SqlFunction<T> query, BooleanSupplier keepsWaiting) {
-    Question<T> question = new Question<>(claim, query, keepsWaiting);
-    while (keepsWaiting.getAsBoolean()) {
+  private Map<Claim, Problem> ask(
+      List<Prepared> jobs, SqlFunction<Map<Claim, Problem>> query, BooleanSupplier keepsWaiting) {
+    Question question = new Question(jobs, query, keepsWaiting);
+    while (!jobs.isEmpty() && keepsWaiting.getAsBoolean()) {
       if (!question.isAsked) {
         question.isAsked = true;
         threads.execute(question::ask);
@@ -93,21 +87,22 @@ public final class Rechecks {
         return question.answer;
       }
     }
-    return Optional.empty();
+    return jobs.stream().collect(toMap(Prepared::claim, job -> Problem.STORE_UNAVAILABLE));
   }
 
-  private final class Question<T> {
+  private final class Question {
 
     final CountDownLatch answered = new CountDownLatch(1);
-    volatile Optional<T> answer = Optional.empty();
+    volatile Map<Claim, Problem> answer = Map.of();
     volatile boolean isAsked;
 
-    private final Claim claim;
-    private final SqlFunction<T> query;
+    private final List<Prepared> jobs;
+    private final SqlFunction<Map<Claim, Problem>> query;
     private final BooleanSupplier isAwaited;
 
-    Question(Claim claim, SqlFunction<T> query, BooleanSupplier isAwaited) {
-      this.claim = claim;
+    Question(
+        List<Prepared> jobs, SqlFunction<Map<Claim, Problem>> query, BooleanSupplier isAwaited) {
+      this.jobs = jobs;
       this.query = query;
       this.isAwaited = isAwaited;
     }
@@ -121,11 +116,11 @@ public final class Rechecks {
             AutocommitConnection.withAnyIsolation(
                 runtime,
                 "Checking a delayed send",
-                connection -> Optional.of(new NetworkTimeout().execute(connection, query)));
+                connection -> new NetworkTimeout().execute(connection, query));
         answered.countDown();
       } catch (RuntimeException e) {
-        LOG.debug(
-            "Job {}: failed to check a delayed send: {}", claim.workId(), Failures.describe(e));
+        UUID job = jobs.get(0).claim().workId();
+        LOG.debug("Job {}: failed to check a delayed send: {}", job, Failures.describe(e));
         isAsked = false; // makes the waiting sender repeat the query
       }
     }

@@ -19,6 +19,7 @@ import dev.handofffence.internal.store.Claim;
 import dev.handofffence.internal.store.StoreIdentity;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
@@ -131,8 +132,7 @@ class CommitVerifierTest {
     try (CallerSession standby = CallerSession.open(connections)) {
       standby.execute("SET TRANSACTION READ ONLY");
 
-      assertThat(RecheckSql.refusal(standby.connection(), identityOf(STORE), claim, RECORDED))
-          .contains(Problem.STORE_MISMATCH);
+      assertThat(recheck(standby.connection(), RECORDED)).contains(Problem.STORE_MISMATCH);
       assertThat(new RowLocks(STORE.database).epochIsLocked()).isTrue();
     }
   }
@@ -160,7 +160,12 @@ class CommitVerifierTest {
 
   private Optional<Problem> recheck(long handoffId) throws SQLException {
     try (Connection connection = connections.getConnection()) {
-      return RecheckSql.refusal(connection, identityOf(STORE), claim, handoffId);
+      return recheck(connection, handoffId);
     }
+  }
+
+  private Optional<Problem> recheck(Connection connection, long handoffId) throws SQLException {
+    var job = List.of(new RecheckSql.Prepared(claim, handoffId));
+    return Optional.ofNullable(RecheckSql.refusals(connection, identityOf(STORE), job).get(claim));
   }
 }

@@ -44,6 +44,6 @@ public final class Invocations {
             ProviderSafety.IDEMPOTENT,
             now -> true,
             (handoffId, keepsWaiting) -> Optional.empty(),
-            /* defersFlush= */ false));
+            /* batchWait= */ null));
   }
 }
