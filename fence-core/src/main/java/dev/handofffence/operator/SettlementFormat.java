@@ -112,10 +112,12 @@ public sealed interface SettlementFormat permits DefaultSettlementFormat {
    * file is refused if such a column evidently may:
    *
    * <ul>
-   *   <li>It has only marks such as D and C, Debit and Credit or S and H, and marks an applied or
-   *       pending line as a credit.
+   *   <li>It is named {@code direction}.
+   *   <li>It marks an applied or pending line as a credit: with a word such as Credit, or with an
+   *       abbreviation such as C, Cr., H or IN if most of its cells are such marks.
    *   <li>It is the second of two columns such as Debit and Credit, and has such a line's amount.
-   *   <li>Amounts are not read, and its numbers in those lines have both signs, or a plus.
+   *   <li>Amounts are not read, and most of its cells in those lines are numbers, which have both
+   *       signs, a plus or a mark such as CR.
    *   <li>Amounts are not read, and it has an amount in a reversed line.
    * </ul>
    *

@@ -197,6 +197,10 @@ class SettlementFormatTest {
           in the column "Credit"      | Debit;Credit | applied;;5,00     |
           "Sum" may show that only    | Sum          | applied;-9,00     | reversed;1,00
           "Amount" may show that only | Amount       | reversed;100      |
+          "Value" may show that only  | Value        | reversed;4        |
+          "X" may show that only      | X            | reversed;4,00 kr  |
+          "X" may show that only      | X            | reversed;4.0000   |
+          "X" may show that only      | X            | reversed;4.000    |
           """)
   void unmappedColumnThatChangesAMeaning_isRefused(
       String message, String names, String first, String second) throws IOException {
@@ -205,6 +209,80 @@ class SettlementFormatTest {
 
     assertThatThrownBy(() -> read(CSV, text, UTF_8)).hasMessageContainingAll("DUR100", message);
     assertThat(read(CSV.trustStatuses(), text, UTF_8)).isNotEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          --payment-direction | Direction       | IN
+          --payment-direction | direction       | Eingehend
+          --payment-direction | X               | Dr. / Cr.
+          --payment-direction | X               | OUT / IN
+          --payment-direction | X               | D / C / ?
+          --payment-direction | X               | D / RD
+          --payment-direction | X               | CHECK / ACH / CREDIT
+          --payment-direction | Payment type    | DR / CR
+          --payment-sign      | X               | 10.00 / 10.00 CR
+          --payment-sign      | X               | 10.00 EUR Dr. / 10.00 EUR
+          --payment-sign      | X               | 10,00H
+          --payment-sign      | X               | -10,00 kr / 10,00 kr
+          --payment-sign      | X               | -R$ 10,00 / R$ 10,00
+          --payment-sign      | X               | -10.0000 / 10.0000
+          --payment-sign      | X               | -1,00,000.00 / 10.00
+          --payment-sign      | X               | -.50 / 10.00
+          --payment-sign      | X               | –1500 / 1500
+          --payment-sign      | X               | none / -10.00 / 10.00
+          opposite_amount     | Debit EUR;Credit EUR         | 5.00; / ;5.00
+          opposite_amount     | Debit (GC);Credit (GC)       | 5.00; / ;5.00
+          opposite_amount     | Amount (out);Amount (in)     | 5.00; / ;5.00
+          opposite_amount     | Withdrawal Amt.;Deposit Amt. | 5.00; / ;5.00
+          opposite_amount     | Belastung;Gutschrift in CHF  | 5.00; / ;5.00
+          opposite_amount     | amount;opposite_amount       | 5.00; / ;5.00
+          """)
+  void creditInAnyNotation_isNoPayment(String option, String names, String cells)
+      throws IOException {
+    String text = appliedLines(names, cells);
+
+    assertThatThrownBy(() -> read(CSV, text, UTF_8)).hasMessageContainingAll("DUR100", option);
+    assertThat(read(CSV.trustStatuses(), text, UTF_8)).hasSameSizeAs(cells.split(" / ", -1));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          Payment type                   | debit / credit
+          UTC offset;Time zone           | -5;+01.00 / 1;-0500
+          Country;Billing state          | IN;IN / IN;IN
+          Customer;Seat                  | C1001;12C / C-1002;12D
+          Address                        | 12 Oak Dr / 3 Elm St
+          Note                           | -5 / 7 / rent / gift / thanks
+          Sum                            | -10,00 kr / none / -.50 / 0,00
+          Debit account;Credit account   | 1001;2002
+          Gross Debit (GC);Gross Credit (GC) | ;19.99
+          """)
+  void columnThatOnlyResemblesADirection_isSkipped(String names, String cells) throws IOException {
+    assertThat(read(CSV, appliedLines(names, cells), UTF_8)).hasSameSizeAs(cells.split(" / ", -1));
+  }
+
+  private static String appliedLines(String names, String cells) {
+    return "reference;status;" + names + ("\n" + cells).replaceAll("\n| / ", "\na;applied;");
+  }
+
+  @Test
+  void columnNamedDirection_isReadOrRefused() throws IOException {
+    SettlementFormat format = CSV.decimalMark('.').status("Booked", Status.APPLIED);
+    String text = "reference,status,direction,amount,currency\nCR-1,Booked,IN,10.00,EUR";
+    SettlementLine credit =
+        SettlementLine.opposite("CR-1").amount(Amount.ofMinorUnits(1000, "EUR"));
+
+    assertThatThrownBy(() -> read(format, text, UTF_8))
+        .hasMessageContainingAll("Line 2", "--payment-direction");
+    assertThat(read(format.paymentDirection("OUT"), text, UTF_8)).containsExactly(credit);
+    assertThat(read(format.paymentSign('-'), text, UTF_8)).containsExactly(credit);
   }
 
   @Test
