@@ -32,7 +32,7 @@ interface JsonCodec<T> extends PayloadCodec<T> {
    * What a class declares about the properties that it does not write back as they were stored.
    *
    * @param unchecked the names that it reads without writing them, and those that its {@code
-   *     JsonIgnoreProperties} keeps from being written
+   *     JsonIgnoreProperties} keeps from being written or from being read
    * @param aliases maps each alias to the name of its property
    */
   record PropertyRules(Set<String> unchecked, Map<String, String> aliases) {

@@ -111,6 +111,40 @@ class ReadingCheckTest {
     }
   }
 
+  @JsonIgnoreProperties(value = "total", allowGetters = true, allowSetters = true)
+  public record NotIgnored(long cents) {
+    public long getTotal() {
+      return cents;
+    }
+  }
+
+  @JsonIgnoreProperties(value = "discount", allowGetters = true)
+  public record UnreadComponent(long cents, @Nullable Long discount) {}
+
+  @JsonIgnoreProperties(value = "discount", allowGetters = true)
+  public static final class UnreadField {
+    public long discount;
+
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof UnreadField;
+    }
+
+    @Override
+    public int hashCode() {
+      return 0;
+    }
+  }
+
+  @JsonIgnoreProperties(value = "discount", allowGetters = true)
+  public static final class UnreadTransient {
+    private transient long rebate;
+
+    public long getDiscount() {
+      return rebate;
+    }
+  }
+
   public record Unwritten(long cents) {
     @JsonIgnore
     public long getTotal() {
@@ -200,7 +234,7 @@ class ReadingCheckTest {
     return Stream.of(
         arguments(Computed.class, total, "Computed.total" + changed),
         arguments(ReadOnly.class, total, "ReadOnly.total" + changed),
-        arguments(StillWritten.class, total, "StillWritten.total" + changed),
+        arguments(NotIgnored.class, total, "NotIgnored.total" + changed),
         arguments(Unwritten.class, total, "Unwritten.total" + dropped),
         arguments(Hidden.class, "{'cents':100,'note':'secret'}", "Hidden.note" + dropped),
         arguments(Aging.class, "{'age':0,'cents':100}", "Aging.age" + changed),
@@ -264,6 +298,7 @@ class ReadingCheckTest {
         arguments(Computed.class, "{'cents':100}"),
         arguments(ReadOnly.class, "{'total':100,'cents':100}"),
         arguments(Declared.class, "{'cents':100,'total':75}"),
+        arguments(StillWritten.class, "{'cents':100,'total':75}"),
         arguments(SortedTags.class, " {'tags':['a','a b','b']}"),
         arguments(
             AnonymousBasket.class,
@@ -301,6 +336,24 @@ class ReadingCheckTest {
 
     assertThatThrownBy(() -> PayloadCodecs.encodeDeterministically(codec(Joined.class), value))
         .hasMessageContainingAll("DUR100", "Joined.line", "@JsonIgnoreProperties");
+  }
+
+  @Test
+  void fieldThatIsWrittenButNotRead_isRefusedBeforeItIsStored() {
+    var field = new UnreadField();
+    field.discount = 25;
+    var hidden = new UnreadTransient();
+    hidden.rebate = 25;
+
+    assertLosesItsDiscount(UnreadComponent.class, new UnreadComponent(100, 25L));
+    assertLosesItsDiscount(UnreadField.class, field);
+    assertLosesItsDiscount(UnreadTransient.class, hidden);
+  }
+
+  private <T> void assertLosesItsDiscount(Class<T> type, T value) {
+    assertThatThrownBy(() -> PayloadCodecs.encodeDeterministically(codec(type), value))
+        .hasMessageContainingAll("DUR100", type.getSimpleName())
+        .hasMessageMatching("(?is).*discount.*");
   }
 
   /** The leading space makes the bytes differ, so that each value is compared. */
