@@ -6,10 +6,7 @@ import java.time.Duration;
 import java.util.Random;
 import java.util.UUID;
 
-/**
- * What goes wrong in an ordinary {@link Month}. The rates are assumptions, which
- * docs/operations/runbook.md lists.
- */
+/** What goes wrong in an ordinary {@link Month}. The rates are assumptions. */
 enum Mishap {
   DECLINED_CARD(0.08),
   FAILED_DEBIT(0.03),

@@ -43,8 +43,7 @@ import org.jooq.impl.DSL;
 
 /**
  * Runs the shop of the guides through days of billing with ordinary mishaps and five incidents, and
- * then until the last debit can have been returned. docs/internals/checks.md describes the
- * scenario.
+ * then until the last debit can have been returned. {@link Mishap} has the fault rates.
  */
 final class Month implements AutoCloseable {
   static final Duration OUTAGE = ofMinutes(30);

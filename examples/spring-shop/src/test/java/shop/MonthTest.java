@@ -38,7 +38,6 @@ class MonthTest {
     check(6, 12, new Mishap.Dice(Seed.value(), 5), directory);
   }
 
-  /** Prints the figures of docs/internals/checks.md and the runbook. */
   @Test
   @Tag("nightly")
   void wholeMonth_needsNoNeedlessDecision(@TempDir Path directory) throws Exception {
