@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * if the provider had answered it with that one. Until then, it is an open request.
  */
 final class Acknowledgments {
-  private static final Pattern STOPPED =
-      Pattern.compile("DUR\\d+|canceled|send_time_limit_passed|account_changed|scope_unavailable");
+  private static final String STOPPED =
+      "DUR\\d+|canceled|send_time_limit_passed|account_changed|scope_unavailable";
 
   private final List<Permit> senders;
   private final List<Fact> reports;
@@ -93,7 +92,7 @@ final class Acknowledgments {
 
   /** Whether the library itself has kept the attempt from calling, as for a pause or a shutdown. */
   private static boolean wasStopped(Fact report) {
-    return report.code() != null && STOPPED.matcher(report.code()).matches();
+    return report.code() != null && report.code().matches(STOPPED);
   }
 
   /**
