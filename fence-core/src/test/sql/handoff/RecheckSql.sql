@@ -22,19 +22,29 @@ select
   pg_catalog.set_config('jit', 'off', true);
 
 -- RecheckSql.FLUSH
-select durable.work.work_id
-from durable.work
-where (
-  durable.work.scope_key = :scope_key
-  and durable.work.work_id = any (
-    cast(
-      :job_work_id
-      as uuid[]
+select job.ordinality
+from unnest(cast(
+  :job_work_id
+  as uuid[]
+), cast(
+  :job_generation
+  as int[]
+), cast(
+  :job_handoff_id
+  as bigint[]
+)) with ordinality as job (work_id, generation, handoff_id, ordinality)
+  cross join lateral (
+    select durable.work.work_id
+    from durable.work
+    where (
+      durable.work.scope_key = :scope_key
+      and durable.work.work_id = job.work_id
+      and true
     )
-  )
-)
-fetch next 1 rows only
-for key share skip locked;
+    offset 0 rows
+    for key share skip locked
+  ) as w
+fetch next 1 rows only;
 
 -- RecheckSql.LOCK_EPOCH
 select
@@ -100,6 +110,7 @@ from (
     where (
       durable.work.scope_key = :scope_key
       and durable.work.work_id = job.work_id
+      and true
     )
     offset 0 rows
   ) as w
@@ -119,6 +130,7 @@ from (
     where (
       durable.dispatch.scope_key = :scope_key
       and durable.dispatch.work_id = job.work_id
+      and true
     )
     offset 0 rows
   ) as d
@@ -140,8 +152,7 @@ from (
     where (
       durable.handoff.scope_key = :scope_key
       and durable.handoff.work_id = job.work_id
-      and durable.handoff.lease_generation = job.generation
-      and durable.handoff.handoff_id = job.handoff_id
+      and (durable.handoff.lease_generation, durable.handoff.handoff_id) = (job.generation, job.handoff_id)
     )
     offset 0 rows
   ) as h
