@@ -72,12 +72,12 @@ class BillingDayTest {
   @Test
   void subscriptionWithItsOwnScope_takesSixRoundTrips() throws SQLException {
     hasScopePerSubscription = true;
-    subscribe(0, 200);
+    subscribe(0, 99); // fits into one poll; with more, the time decides how many turns find nothing
 
     fireAt(BILLING_TIME.plusSeconds(1), contract);
 
-    assertThat(query("SELECT count(*) FROM durable.work")).isEqualTo(200);
-    assertThat(proxy.counts().roundTrips()).isBetween(200L, 7L * 200);
+    assertThat(query("SELECT count(*) FROM durable.work")).isEqualTo(99);
+    assertThat(proxy.counts().roundTrips()).isBetween(99L, 7L * 99);
   }
 
   /** The other schedule is stored in the middle, so that neither end of the backlog has it. */
