@@ -20,10 +20,12 @@ import dev.handofffence.operator.SettlementResult;
 import dev.handofffence.operator.SettlementResult.AmountDifference;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -50,7 +52,7 @@ class SettlementAmountTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"1000, EUR, true", "-1000, EUR, true", "10000, EUR, false", "1000, USD, false"})
+  @CsvSource({"1000, EUR, true", "-1000, EUR, true", "10000, EUR, false"})
   void otherAmount_isAConflict_thatChangesNoEffect(long cents, String currency, boolean agrees) {
     shop.attempt(ORDER, Reply.PAY_THEN_TIME_OUT);
     Amount reported = Amount.ofMinorUnits(cents, currency);
@@ -217,6 +219,90 @@ class SettlementAmountTest {
     assertThat(result.contradicted()).hasSize(1);
     assertThat(result.totals().get(0).applied()).isEqualTo(euros(hasPayment ? 1000 : 0));
     assertThat(result.totals().get(0).reversed()).isEqualTo(euros(1000));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "decline; fee, UNKNOWN",
+    "fee; decline, UNKNOWN",
+    "decline fee, UNKNOWN",
+    "fee; fee, UNKNOWN",
+    "pendingFee; fee; decline, UNKNOWN",
+    "foreignFee; decline, UNKNOWN",
+    "payment; return fee, UNKNOWN",
+    "payment; return; fee, UNKNOWN",
+    "payment; fee, YES",
+    "fee payment, YES",
+    "payment fee, YES",
+    "fee payment; return, UNKNOWN",
+    "fee; payment, UNKNOWN"
+  })
+  void feeWithTheJobsKey_isNotItsPayment(String reports, Effect effect) {
+    shop.deploy(Shop.contract(ProviderSafety.RECONCILE_BEFORE_RETRY).amount(order -> euros(1000)));
+    shop.enqueue(ORDER);
+    shop.runAndReport(Bank.Status.DECLINED, Outcome.accepted(Duration.ofDays(5)));
+    UUID key = shop.work(ORDER).providerKey();
+    Map<String, SettlementLine> lines =
+        Map.of(
+            "payment", applied(ORDER).amount(euros(-1000)),
+            "return", returned(ORDER).amount(euros(1000)),
+            "decline", SettlementLine.rejected("AC04", reference(ORDER)),
+            "fee", SettlementLine.applied("fee").amount(euros(-30)),
+            "pendingFee", SettlementLine.pending("fee").amount(euros(-30)),
+            "foreignFee", SettlementLine.applied("fee").amount(Amount.ofMinorUnits(5000, "JPY")));
+
+    for (String report : reports.split("; ", -1)) {
+      Stream<SettlementLine> listed = Stream.of(report.split(" ", -1)).map(lines::get);
+      shop.reconcile(
+          false, listed.map(line -> line.providerKey(key)).toArray(SettlementLine[]::new));
+    }
+    shop.settle();
+
+    assertThat(shop.effect(ORDER)).isEqualTo(effect);
+    assertThat(shop.conflicts(ORDER)).contains(AMOUNT_DIFFERS);
+    assertThat(shop.bank.charges(ORDER)).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"30, EUR, true", "30, EUR, false", "1000, USD, true"})
+  void lineThatMayBeAFee_waitsForAnOperator(long cents, String currency, boolean isPayment) {
+    shop.attempt(ORDER, Reply.PAY_THEN_TIME_OUT);
+    SettlementLine line = applied(ORDER).amount(Amount.ofMinorUnits(cents, currency));
+
+    SettlementResult preview = shop.reconcile(true, line);
+    assertThat(shop.reconcile(false, line)).isEqualTo(preview);
+    shop.settle();
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+    assertThat(shop.conflicts(ORDER)).contains(AMOUNT_DIFFERS);
+
+    shop.resolve(
+        WorkFilter.byKey(ORDER),
+        isPayment ? Outcome.applied("receipt", reference(ORDER)) : Outcome.rejected("fee"));
+    shop.reconcile(false, line);
+    assertThat(shop.effect(ORDER)).isEqualTo(isPayment ? Effect.YES : Effect.NO);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"paid", "paid without a reference", "pending", "listed"})
+  void smallerAmount_ofTheJobsOwnOperation_changesNoEffect(String known) {
+    shop.deploy(Shop.contract(ProviderSafety.RECONCILE_BEFORE_RETRY).amount(order -> euros(1000)));
+    switch (known) {
+      case "paid" -> shop.attempt(ORDER);
+      case "pending" -> shop.attempt(ORDER, Reply.ACCEPT);
+      case "listed" -> {
+        shop.attempt(ORDER, Reply.PAY_THEN_TIME_OUT);
+        shop.reconcile(false, applied(ORDER));
+      }
+      default -> {
+        shop.enqueue(ORDER);
+        shop.runAndReport(Bank.Status.PAID, Outcome.applied("receipt"));
+      }
+    }
+
+    shop.reconcile(false, applied(ORDER).amount(euros(970)));
+
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
+    assertThat(shop.conflicts(ORDER)).containsExactly(AMOUNT_DIFFERS);
   }
 
   @Test

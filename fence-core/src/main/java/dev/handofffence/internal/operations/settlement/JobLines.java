@@ -11,6 +11,7 @@ import dev.handofffence.internal.lifecycle.Mismatch;
 import dev.handofffence.internal.lifecycle.OperationLimit;
 import dev.handofffence.operator.SettlementLine;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -68,7 +69,13 @@ record JobLines(
             .toList();
     List<Fact> outcomes =
         lines.stream()
-            .map(line -> undecided.contains(line) ? returnNote(line) : fact(line))
+            // An accepted request takes the first operation, which should be the payment.
+            .sorted(Comparator.comparing(line -> mayBeAFee(line, job, expected)))
+            .flatMap(
+                line ->
+                    mayBeAFee(line, job, expected)
+                        ? disputed(line, "may_be_a_fee").stream()
+                        : Stream.of(undecided.contains(line) ? returnNote(line) : fact(line)))
             .toList();
     List<Fact> facts = new ArrayList<>(OperationLimit.admitted(job, outcomes));
     boolean exceedsLimit = facts.size() < outcomes.size();
@@ -76,6 +83,22 @@ record JobLines(
       facts.addAll(notes);
     }
     return new JobLines(lines, expected, facts, isListedTwice, exceedsLimit, differing, undecided);
+  }
+
+  /**
+   * Whether an applied line may not be the job's payment. The fee for a declined transfer is booked
+   * under a reference of its own, but quotes the transfer's provider key.
+   */
+  private static boolean mayBeAFee(SettlementLine line, Job job, @Nullable Amount expected) {
+    return expected != null
+        && isApplied(line)
+        && line.amount().filter(amount -> !covers(amount, expected)).isPresent()
+        && !job.ownsOperation(line.reference());
+  }
+
+  private static boolean covers(Amount reported, Amount expected) {
+    return reported.currency().equals(expected.currency())
+        && reported.value().abs().compareTo(expected.value().abs()) >= 0;
   }
 
   /**
@@ -157,10 +180,15 @@ record JobLines(
    */
   static List<Fact> unmatchedFacts(SettlementLine line) {
     return line.isReversed() && line.amount().isPresent()
-        ? List.of(
-            fact(SettlementLine.rejected(line.rejectionCode().orElseThrow(), line.reference())),
-            fact(SettlementLine.applied(line.reference())))
+        ? disputed(line, line.rejectionCode().orElseThrow())
         : List.of(fact(line));
+  }
+
+  /** Returns a disputed success, which keeps a job from sending, and asks an operator. */
+  private static List<Fact> disputed(SettlementLine line, String code) {
+    return List.of(
+        fact(SettlementLine.rejected(code, line.reference())),
+        fact(SettlementLine.applied(line.reference())));
   }
 
   private static Fact fact(SettlementLine line) {
