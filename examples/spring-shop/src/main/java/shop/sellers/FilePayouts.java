@@ -93,7 +93,10 @@ class FilePayouts {
   }
 
   Evidence<Void> find(Work<Payout, Void> job) throws IOException {
-    return Evidence.allOf(bank.find(endToEndId(job)).stream().map(this::outcome).toList());
+    List<Status> found = bank.find(endToEndId(job));
+    return found.stream().allMatch(each -> each.cents() == job.payload().cents())
+        ? Evidence.allOf(found.stream().map(this::outcome).toList())
+        : Outcome.unknown(); // a partial return is not reversed
   }
 
   Outcome<Void> outcome(Status transfer) {

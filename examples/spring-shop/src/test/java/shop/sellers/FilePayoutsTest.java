@@ -109,6 +109,20 @@ class FilePayoutsTest {
   }
 
   @Test
+  void partialReturn_thatTheReconcilerFinds_isNotANo() {
+    payThreeSellers();
+    cutOff();
+    bank.nextDay();
+    bank.returnPartly(100);
+
+    worker.advance(Duration.ofDays(4));
+
+    assertThat(worker.enqueued(PAYOUT))
+        .extracting(Work::effect)
+        .containsExactly(Effect.NO, Effect.UNKNOWN, Effect.UNKNOWN);
+  }
+
+  @Test
   void canceledPayoutAndBlockedSeller_areNotInTheFile() {
     List<String> ids = payThreeSellers();
     assertThat(post("/sellers/payouts/" + ids.get(0) + "/cancel")).isEqualTo("true");

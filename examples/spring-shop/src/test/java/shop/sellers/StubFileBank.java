@@ -82,6 +82,12 @@ public final class StubFileBank implements AutoCloseable {
                 : each);
   }
 
+  /** Takes back only a part of every payment. */
+  synchronized void returnPartly(long cents) {
+    books.replaceAll(
+        each -> new Entry(each.id, each.endToEndId, each.iban, cents, "returned", "AC06"));
+  }
+
   public synchronized List<Integer> fileSizes() {
     return files.stream().map(file -> file.lines.size()).toList();
   }
