@@ -72,16 +72,17 @@ public sealed interface Settlement permits DefaultSettlement {
 
   /**
    * States that this status report answers the requests that got no answer, as when it quotes the
-   * ID of a file whose upload timed out. A decline alone never ends such a request, because it can
-   * be about another one. With this statement, a job that the report lists only as rejected or
-   * reversed gets an operator's finding that it was rejected, and so the effect {@code NO}.
+   * ID of the jobs' latest file, whose upload timed out. A decline alone never ends such a request,
+   * because it can be about another one. With this statement, a job that the report lists only as
+   * rejected or reversed gets an operator's finding that it was rejected, and so the effect {@code
+   * NO}.
    *
    * <p><b>If the statement is false, a retry can pay twice.</b> Do not make it for the refusal of a
    * duplicate file, whose first copy can still pay.
    *
    * <p>A job is left to its reconciler or an operator if it has made more calls than it has
-   * declines, if its lines were known before its last call, if a failover may have lost an attempt,
-   * or if its worker has not reported how the call ended.
+   * declines, if its lines were known before its last call, if an ignored line may be about it, if
+   * a failover may have lost an attempt, or if its worker has not reported how the call ended.
    *
    * @return a copy with this statement
    * @throws FenceException {@link Problem#INVALID_REQUEST} unless this is a {@linkplain

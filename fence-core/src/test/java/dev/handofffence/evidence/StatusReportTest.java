@@ -123,6 +123,51 @@ class StatusReportTest {
     assertThat(operator.conflicts()).isEmpty();
   }
 
+  /** The report has both files, and the mapping ignores the status of the second one's lines. */
+  @Test
+  void jobInAnIgnoredLine_isNotFailedByAConclusiveReport() {
+    List<UUID> file = upload("a", 3, () -> Outcome.rejected("bad_file", "file-1"));
+    operator.retry(WorkFilter.all().includingRejected(), AUDIT);
+    send(TIMES_OUT);
+    Stream<SettlementLine> report =
+        Stream.concat(
+            lines(file, i -> SettlementLine.rejected("bad_file", "first-" + i)),
+            lines(file, i -> SettlementLine.ignored("second-" + i)));
+
+    operator.settlements().applyReport(statuses.conclusive(), report, AUDIT);
+
+    assertThat(jobs()).isEqualTo(Map.of("SUSPENDED UNKNOWN", 3L));
+  }
+
+  @Test
+  void ignoredLineOfAnotherJob_leavesTheReportConclusive() {
+    List<UUID> file = upload("a", 2, TIMES_OUT);
+
+    apply(
+        statuses.conclusive(),
+        file,
+        i -> i == 0 ? SettlementLine.ignored("tx-0") : SettlementLine.rejected("closed", "tx-1"));
+
+    assertThat(jobs()).isEqualTo(Map.of("SUSPENDED UNKNOWN", 1L, "FAILED NO", 1L));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void declineWithoutAKey_isConclusive_onlyIfNoLineIsIgnored(boolean hasIgnoredLine) {
+    List<UUID> file = upload("a", 1, TIMES_OUT);
+    apply(statuses, file, i -> SettlementLine.pending("tx"));
+    Stream<SettlementLine> ignored =
+        hasIgnoredLine ? lines(file, i -> SettlementLine.ignored("other")) : Stream.of();
+    SettlementLine decline = SettlementLine.rejected("closed", "tx");
+    operator.settlements().applyReport(statuses, Stream.of(decline), AUDIT);
+
+    operator
+        .settlements()
+        .applyReport(statuses.conclusive(), Stream.concat(Stream.of(decline), ignored), AUDIT);
+
+    assertThat(jobs()).containsOnlyKeys(hasIgnoredLine ? "SUSPENDED UNKNOWN" : "FAILED NO");
+  }
+
   @Test
   void jobsOfOtherFiles_areNeitherMissingNorChanged() {
     upload("paid", 2, () -> Outcome.applied("paid"));

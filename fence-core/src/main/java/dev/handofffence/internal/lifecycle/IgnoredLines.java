@@ -34,6 +34,17 @@ public final class IgnoredLines {
             .anyMatch(this::contains);
   }
 
+  public boolean isEmpty() {
+    return digests.length == 0;
+  }
+
+  /** Returns a builder that begins with these lines. */
+  public Builder toBuilder() {
+    Builder builder = new Builder();
+    Arrays.stream(digests).forEach(builder.digests);
+    return builder;
+  }
+
   private boolean contains(String id) {
     return Arrays.binarySearch(digests, digest(id)) >= 0;
   }
