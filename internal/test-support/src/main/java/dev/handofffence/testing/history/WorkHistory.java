@@ -526,8 +526,20 @@ record WorkHistory(UUID id, List<Fact> facts) {
             contract ->
                 senders().allMatch(sender -> sender.safety().equals("manual_resolution"))
                     || suspendedBefore(reconciliation.at())
+                        .filter(since -> !isResending(since, reconciliation.at()))
                         .map(since -> earliestLookup(since, contract))
                         .anyMatch(reconciliation.at()::isBefore));
+  }
+
+  /**
+   * Returns whether an attempt is running that began after both the suspension and an operator's
+   * finding. It first calls the reconciler, without a wait, because no answer rules anything out.
+   */
+  private boolean isResending(Instant suspendedAt, Instant time) {
+    return all(Permit.class)
+        .filter(permit -> permit.at().isAfter(suspendedAt) && permit.at().isBefore(time))
+        .filter(permit -> !permit.hasEndedBefore(time))
+        .anyMatch(permit -> events("resolve").anyMatch(event -> event.at().isBefore(permit.at())));
   }
 
   /** If a loss is the only doubt, the wait begins when its failover is detected. */

@@ -320,6 +320,24 @@ class RuleTest {
     assertThat(earlyLookupsAfterALoss(ambiguous("provider_keyed"), 800)).isEmpty();
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "resolve, 110, 900, false",
+    "retry, 110, 900, true", // no operator has ruled the effect out
+    "resolve, 99, 900, true", // the attempt has not begun
+    "resolve, 201, 900, true", // the attempt has ended
+    "resolve, 160, 150, true" // the attempt has lost its lease
+  })
+  void lookupBeforeAResend_needsNoWait(
+      String command, int lookupMillis, int suspendedMillis, boolean isViolation) {
+    HistoryBuilder job =
+        ambiguous("reconcile_before_retry")
+            .and(suspended(60), command(70, command, "ready"), permit(2, 2, "unknown", 100, 200))
+            .and(suspended(suspendedMillis), new Reconciliation(at(lookupMillis)));
+
+    assertThat(violates(Rule.RECONCILER_WAITS, job)).isEqualTo(isViolation);
+  }
+
   private static List<Fact> earlyLookupsAfterALoss(HistoryBuilder job, int lookupMillis) {
     Event loss = new Event(at(299), "failover", 0, null, null);
     Fact lookup = new Reconciliation(at(lookupMillis));
