@@ -69,7 +69,7 @@ record Bank(Shop shop) {
       shop.webhooks.deliverNow(order, operation);
     }
     if (fate == Fate.RESPONSE_LOST || (operation.answersWithError && shop.hasFaults)) {
-      shop.repeats.noteUnanswered(order);
+      shop.repeats.noteUnanswered(order, operation);
       throw new SocketTimeoutException();
     }
     return operation;
@@ -88,7 +88,7 @@ record Bank(Shop shop) {
         order.records.create(request, shop.now(), Collections.max(SEARCH_LAGS), Status.PAID);
     shop.journal.log(order, "request to " + request.endpoint() + ": backlogged as " + operation);
     shop.journal.count("requests");
-    shop.repeats.noteUnanswered(order);
+    shop.repeats.noteUnanswered(order, operation);
     return new SocketTimeoutException();
   }
 

@@ -2,7 +2,9 @@ package dev.handofffence.test.soak;
 
 import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
 
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -12,6 +14,11 @@ import java.util.Set;
 final class Repeats {
   private final Shop shop;
   private final Set<Order> unanswered = new HashSet<>();
+
+  /** The operation that each unanswered request has created, if it has. */
+  private final Map<Order, Operation> operations = new HashMap<>();
+
+  private final Set<Order> notFound = new HashSet<>();
   private final Set<Order> ruledOut = new HashSet<>();
   private final Set<Order> repeated = new HashSet<>();
 
@@ -20,18 +27,38 @@ final class Repeats {
   }
 
   synchronized void checkRequest(Order order) {
-    if (unanswered.remove(order)) {
+    if (unanswered.remove(order) && !isExplainedByADecline(order)) {
       shop.journal.require(ruledOut.contains(order), order, "a request was repeated on a guess");
       shop.journal.require(repeated.add(order), order, "ruledOut permitted a second repeat");
       shop.journal.count("requests that ruledOut permitted");
     }
   }
 
+  /**
+   * An empty lookup fails a job whose request is known to be declined. An operator may retry it.
+   */
+  private boolean isExplainedByADecline(Order order) {
+    return notFound.contains(order)
+        && operations.containsKey(order)
+        && operations.get(order).wasReportedDeclined;
+  }
+
+  synchronized void noteUnanswered(Order order, Operation operation) {
+    noteUnanswered(order);
+    operations.put(order, operation);
+  }
+
   synchronized void noteUnanswered(Order order) {
     if (order.deployment.isAlways(RECONCILE_BEFORE_RETRY)) {
       unanswered.add(order);
+      operations.remove(order);
+      notFound.remove(order);
       ruledOut.remove(order);
     }
+  }
+
+  synchronized void noteNotFound(Order order) {
+    notFound.add(order);
   }
 
   synchronized void noteRuledOut(Order order) {
