@@ -55,34 +55,3 @@ need_privileges() {
     sudo --non-interactive true || skip "Needs sudo without a password."
   fi
 }
-
-# Usage: need_jdk MINIMUM. Sets jdk to FENCE_NEWER_JDK, or else to the newest JDK in the directory that has the current one.
-need_jdk() {
-  local javac homes home major
-  local newest=0
-  javac=$(command -v "${JAVA_HOME:+$JAVA_HOME/bin/}javac") || skip "Needs a JDK."
-  javac=$(realpath "$javac")
-  homes=("${javac%/bin/javac}"/../*)
-  if [[ -n ${FENCE_NEWER_JDK:-} ]]; then
-    homes=("$FENCE_NEWER_JDK")
-  fi
-  for home in "${homes[@]}"; do
-    major=$(major_version_of "$home")
-    if ((major > newest)); then
-      newest=$major
-      jdk=$(realpath "$home")
-    fi
-  done
-  ((newest >= $1)) || skip "Needs JDK $1 or newer in FENCE_NEWER_JDK."
-  note "Ran on JDK $newest."
-}
-
-# Prints 0 for a directory that is not a JDK. The file "release" of a JDK assigns variables, such as JAVA_VERSION="25.0.1".
-major_version_of() {
-  local JAVA_VERSION=0
-  if [[ -x $1/bin/javac && -f $1/release ]]; then
-    # shellcheck source=/dev/null
-    source "$1/release"
-  fi
-  echo "${JAVA_VERSION%%[!0-9]*}"
-}

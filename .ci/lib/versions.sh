@@ -2,11 +2,7 @@
 
 previous_release=6734b5036 # the commit of the previous schema version
 
-oldest_jooq=3.19.8
+oldest_jooq=3.21.0
 oldest_jooq_plugin=3.19.19
 oldest_flyway=10.10.0
 oldest_pgjdbc=42.7.3
-
-newest_jooq=3.21.9
-jdk_for_newest_jooq=21
-newest_jdk=25

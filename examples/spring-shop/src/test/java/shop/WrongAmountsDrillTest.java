@@ -179,7 +179,7 @@ class WrongAmountsDrillTest {
     flow.pause(FlowTarget.all(), AUDIT);
     List<Work<Long, String>> others = new ArrayList<>();
     Comparator<Work<Long, String>> preferred =
-        Comparator.comparing(job -> List.of(YES, UNKNOWN, NO).indexOf(job.effect()));
+        Comparator.comparingInt(job -> List.of(YES, UNKNOWN, NO).indexOf(job.effect()));
     follow(
         "Duplicate jobs",
         Map.of(

@@ -2,6 +2,7 @@ package shop.sellers;
 
 import static shop.sellers.FilePayouts.PAYOUT;
 
+import org.jspecify.annotations.Nullable;
 import dev.handofffence.Effect;
 import dev.handofffence.WorkQueue;
 import java.time.Instant;
@@ -55,7 +56,7 @@ class SellerController {
   }
 
   @GetMapping("/sellers/payouts")
-  List<Map<String, Object>> list() {
+  List<Map<String, @Nullable Object>> list() {
     return db.queryForList("SELECT * FROM seller_payouts ORDER BY seller, cents");
   }
 

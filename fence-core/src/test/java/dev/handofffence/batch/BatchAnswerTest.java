@@ -153,7 +153,7 @@ class BatchAnswerTest extends BatchFixture {
   void callThatReturnsNull_leavesAllUnknown() {
     runWith(
         ibans -> {
-          var unused = payouts.upload(ibans);
+          var _ = payouts.upload(ibans);
           return null;
         });
 
@@ -164,7 +164,7 @@ class BatchAnswerTest extends BatchFixture {
   void error_leavesAllUnknown() {
     runWith(
         ibans -> {
-          var unused = payouts.upload(ibans);
+          var _ = payouts.upload(ibans);
           throw new NoClassDefFoundError("Parser");
         });
 
@@ -177,7 +177,7 @@ class BatchAnswerTest extends BatchFixture {
   void repeatedUpload_isRefused_andItsRejectionIsNotBelieved() {
     runWith(
         ibans -> {
-          var unused = payouts.upload(ibans);
+          var _ = payouts.upload(ibans);
           try {
             return payouts.upload(ibans);
           } catch (Exception e) {

@@ -108,7 +108,7 @@ class ScriptsTest {
           packed       | compile       | if [[ -f src/main/java/UsesAClaim.java ]]; then : >../output; fi | did not print '/UsesAClaim
           packed       | revision=0.1.1 | exit 0                                            | should have failed
           packed       | revision=0.2.0 | exit 1                                            | A build failed
-          jooq         | verify        | sed -i s/jooq-/other-/ target/*/TEST-*             | did not use jooq-
+          oldest       | verify        | sed -i s/jooq-/other-/ target/*/TEST-*             | did not use jooq-
           oldest       | autosave      | sed -i s/flyway-/other-/ fence-core/target/*/TEST-* | did not use flyway-
           reproducible | deploy        | sed -i "s,<url>u,<url>$TZ," $release.pom           | Two builds of the release differ
           getting-started | deploy     | exit 1                                             | The release could not be built
@@ -130,8 +130,6 @@ class ScriptsTest {
           STATUS_OF_docker=1                  | packed  | Needs Docker
           STATUS_OF_docker=1                  | citus   | Needs Docker
           FENCE_PG_BIN=/missing               | scale   | Needs PostgreSQL
-          FENCE_NEWER_JDK=$STUB/jdks/21       | readme  | Needs JDK 25
-          FENCE_NEWER_JDK=$STUB/jdks/17.0.2   | jooq    | Needs JDK 21
           """)
   void missingPrerequisite_skipsItsStepButNoOther(String variable, String step, String note)
       throws Exception {
@@ -213,11 +211,11 @@ class ScriptsTest {
   }
 
   @Test
-  void readme_runsItsTwoCommandsOnTheNewestJdk() throws Exception {
+  void readme_runsItsTwoCommands() throws Exception {
     project.run(".ci/check readme");
 
     List<String> commands = find("README.md", "(?m)^mvn ([^#\n]*[^#\\s])");
-    assertThat(project.builds()).hasSize(2).allMatch(build -> build.contains("/25.0.10/"));
+    assertThat(project.builds()).hasSize(2);
     assertThat(project.builds().get(0)).endsWith("=never " + commands.get(0));
     assertThat(project.builds().get(1)).contains("=never " + commands.get(1) + " -Dfence.facts=");
   }

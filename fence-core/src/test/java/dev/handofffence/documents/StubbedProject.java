@@ -82,14 +82,14 @@ final class StubbedProject {
     for (String tool : TOOLS.split(" ", -1)) {
       writeProgram("bin/" + tool, "#!/bin/sh\nexit \"${STATUS_OF_" + tool + ":-0}\"\n");
     }
-    installJdks("1.8.0_402", "17.0.2", "25.0.10", "21");
+    installJava();
     Files.writeString(stub.resolve("published.pom"), PUBLISHED_POM);
     writeJar("licensed.jar", "META-INF/LICENSE", Files.readString(root.resolve("LICENSE")) + "...");
     writeJar("foreign.jar", "META-INF/LICENSE", "The license of a dependency");
     writeJar("unlicensed.jar", "README", "");
 
     environment.put("PATH", stub.resolve("bin") + ":" + System.getenv("PATH"));
-    environment.put("JAVA_HOME", stub.resolve("jdks/17.0.2").toString());
+    environment.put("JAVA_HOME", stub.toString());
     environment.put("STUB", stub.toString());
     environment.put(
         "GROUP_PATH",
@@ -100,8 +100,8 @@ final class StubbedProject {
     assertThat(run("git init && git add . && " + commit).status()).isZero();
   }
 
-  /** Their {@code java} runs {@code .ci/Tests.java} without compiling it each time. */
-  private void installJdks(String... versions) throws IOException {
+  /** This {@code java} runs {@code .ci/Tests.java} without compiling it each time. */
+  private void installJava() throws IOException {
     String source = root.resolve(".ci/Tests.java").toString();
     assertThat(
             ToolProvider.getSystemJavaCompiler()
@@ -115,12 +115,6 @@ final class StubbedProject {
         """
             .formatted(System.getProperty("java.home"));
     writeProgram("bin/java", java);
-    for (String version : versions) {
-      writeProgram("jdks/" + version + "/bin/java", java);
-      writeProgram("jdks/" + version + "/bin/javac", "");
-      Files.writeString(
-          stub.resolve("jdks/" + version + "/release"), "JAVA_VERSION=\"" + version + "\"\n");
-    }
   }
 
   private void writeProgram(String name, String text) throws IOException {
@@ -161,7 +155,7 @@ final class StubbedProject {
     return new Result(process.waitFor(), output);
   }
 
-  /** Returns a line for each build since the last reset, with its JDK and its arguments. */
+  /** Returns a line for each build since the last reset, with its arguments. */
   List<String> builds() throws IOException {
     return Files.readAllLines(stub.resolve("builds"));
   }

@@ -11,9 +11,9 @@ class SupportedVersionsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "JDK, maven.compiler.release, newest_jdk",
-    "jOOQ, oldest_jooq, newest_jooq",
-    "'jOOQ plugin, with `fence-codegen`', oldest_jooq_plugin, newest_jooq",
+    "JDK, maven.compiler.release, maven.compiler.release",
+    "jOOQ, oldest_jooq, jooq.version",
+    "'jOOQ plugin, with `fence-codegen`', oldest_jooq_plugin, jooq.version",
     "Flyway, oldest_flyway, flyway.version",
     "pgjdbc, oldest_pgjdbc, postgresql.version"
   })

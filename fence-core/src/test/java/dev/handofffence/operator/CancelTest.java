@@ -127,7 +127,7 @@ class CancelTest {
         fixture.store.worker(
             definition,
             work -> {
-              var unused = work.cancellation().onCancel(canceled::countDown);
+              var _ = work.cancellation().onCancel(canceled::countDown);
               running.countDown();
               canceled.await(300, TimeUnit.SECONDS);
               return WorkExit.retryBeforeEffect("canceled");

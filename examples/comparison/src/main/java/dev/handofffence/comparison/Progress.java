@@ -31,7 +31,7 @@ final class Progress implements AutoCloseable {
     this.out = out;
     this.interval = interval;
     long period = interval.dividedBy(10).toNanos();
-    var unused = timer.scheduleWithFixedDelay(this::remind, period, period, TimeUnit.NANOSECONDS);
+    var _ = timer.scheduleWithFixedDelay(this::remind, period, period, TimeUnit.NANOSECONDS);
   }
 
   /** Starts a step, whose description continues the word "while". */

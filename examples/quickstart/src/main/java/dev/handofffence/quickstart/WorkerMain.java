@@ -58,7 +58,7 @@ public final class WorkerMain {
             .listener(new BreakpointListener(provider))
             .build();
 
-    var unused =
+    var _ =
         Worker.builder(queue)
             .register(ChargeCard.definition(provider), OtherJobs.invoiceExport())
             .concurrency(4)

@@ -114,7 +114,7 @@ class QuickstartTest {
   @Tag("nightly")
   void readerWhoCancelsAndThenClaimsACharge_isToldTheTruth() throws IOException {
     String order = stories.killBeforeTheRequest();
-    var unused = letTheReaderDecide(order);
+    var _ = letTheReaderDecide(order);
     Reader reader = new Reader(printedUrl());
 
     reader.choose("Cancel job");
@@ -131,7 +131,7 @@ class QuickstartTest {
   @Tag("nightly")
   void readerWhoClaimsARejection_canStillChargeOnce() throws IOException {
     String order = stories.killBeforeTheRequest();
-    var unused = letTheReaderDecide(order);
+    var _ = letTheReaderDecide(order);
     Reader reader = new Reader(printedUrl());
 
     reader.choose("The provider rejected it");

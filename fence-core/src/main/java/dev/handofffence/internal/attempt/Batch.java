@@ -116,7 +116,7 @@ final class Batch<P, R> {
     try (CancellationSource overdue = new CancellationSource()) {
       // By then, every member has expired, except one whose handoff is still running.
       CancellationToken timer = overdue.cancelAfter(Duration.ofNanos(maxWaitNanos * 3 / 2)).token();
-      CancellationToken.Registration unused = timer.onCancel(this::close);
+      var _ = timer.onCancel(this::close);
       Attempt next = intake.leader;
       while (next != null) {
         handOff(new Member(next));
@@ -149,7 +149,7 @@ final class Batch<P, R> {
     synchronized (this) {
       members.add(member);
     }
-    CancellationToken.Registration unused =
+    var _ =
         member.attempt.token().onCancel(() -> refuse(member, SendWindow.CANCELED));
   }
 
@@ -203,7 +203,7 @@ final class Batch<P, R> {
             contract.sendTimeLimit(),
             contract.providerSafety(),
             this::isCurrentAt,
-            (unused, keepsWaiting) -> recheck(keepsWaiting),
+            (_, keepsWaiting) -> recheck(keepsWaiting),
             /* batchWait= */ null);
     Invocation ofAll = invoker.binder.prepare(first.attempt.claim(), limits);
     try (scope;
@@ -257,7 +257,7 @@ final class Batch<P, R> {
     for (Member member : sent) {
       values.put(member.work(), requireNonNull(member.authorized));
       // A job whose lease has ended can be looked up, so its request must not go on.
-      CancellationToken.Registration unused =
+      var _ =
           member.attempt.leaseToken().onCancel(leaseLoss::cancel);
     }
     if (!sent.isEmpty()) {

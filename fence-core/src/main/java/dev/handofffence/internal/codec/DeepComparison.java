@@ -41,6 +41,7 @@ final class DeepComparison {
    * Returns the path and description of the first difference, or null if there is none. The
    * description contains no field values, because they are application data.
    */
+  @SuppressWarnings("ReferenceEquality")
   @Nullable String difference(@Nullable Object value, @Nullable Object copy)
       throws ReflectiveOperationException {
     if (value == copy) {

@@ -42,6 +42,7 @@ public final class InvocationBinder {
     return new InvocationBinder(store, settings, verifier);
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private static boolean isInvoker(Lookup lookup) {
     Class<?> owner = lookup.lookupClass();
     return lookup.hasFullPrivilegeAccess()

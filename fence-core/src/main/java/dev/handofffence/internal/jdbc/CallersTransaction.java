@@ -44,6 +44,7 @@ public final class CallersTransaction {
    * configuration returns the same connection again. Outside a transaction, the pool returns a
    * different one.
    */
+  @SuppressWarnings("ReferenceEquality")
   public static boolean isPinned(Configuration configuration, Connection acquired)
       throws SQLException {
     Connection second = configuration.connectionProvider().acquire();

@@ -73,18 +73,18 @@ public final class Binds {
   /** Binds the value of the named parameter to the placeholder at {@code index}. */
   void bind(PreparedStatement statement, int index, String name) throws SQLException {
     Object value = get(name);
-    if (value instanceof String || value instanceof Instant) {
-      statement.setObject(index, typed(value.getClass(), value.toString()));
-    } else if (value instanceof TypedNull typedNull) {
-      statement.setObject(index, typed(typedNull.type, null));
-    } else if (value instanceof Instant[] || value instanceof UUID[]) {
+    switch (value) {
+      case String _, Instant _ -> statement.setObject(index, typed(value.getClass(), value.toString()));
+      case TypedNull typedNull -> statement.setObject(index, typed(typedNull.type, null));
+      case Instant[] _, UUID[] _ -> {
       String arrayType = "_" + typeName(value.getClass().getComponentType());
       statement.setObject(index, typed(arrayType, literal((Object[]) value)));
-    } else if (value instanceof Object[] array) {
+      }
+      case Object[] array -> {
       String elementType = typeName(array.getClass().getComponentType());
       statement.setArray(index, statement.getConnection().createArrayOf(elementType, array));
-    } else {
-      statement.setObject(index, value);
+      }
+      default -> statement.setObject(index, value);
     }
   }
 

@@ -22,7 +22,7 @@ public final class Results {
   }
 
   void add(Statement query, Rows rows) {
-    rowsByQuery.computeIfAbsent(query, unused -> new ArrayList<>()).add(rows);
+    rowsByQuery.computeIfAbsent(query, _ -> new ArrayList<>()).add(rows);
   }
 
   /**

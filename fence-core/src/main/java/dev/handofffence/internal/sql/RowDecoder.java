@@ -71,6 +71,7 @@ final class RowDecoder {
     return index;
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private int find(Field<?> field) {
     for (int i = 0; i < fields.size(); i++) {
       if (fields.get(i) == field) {

@@ -3,7 +3,7 @@ package dev.handofffence.internal.store;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORKER;
 import static dev.handofffence.internal.sql.Columns.column;
-import static dev.handofffence.internal.sql.JooqCompat.exists;
+import static org.jooq.impl.DSL.exists;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.count;

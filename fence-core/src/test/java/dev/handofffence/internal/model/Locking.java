@@ -122,6 +122,7 @@ final class Locking {
     return deadlocks.entrySet().stream().anyMatch(pair -> canBegin(pair.getKey(), pair.getValue()));
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private boolean canBegin(Transaction transaction, Set<Transaction> partners) {
     for (Set<Transaction> first : candidates) {
       for (Set<Transaction> second : candidates) {

@@ -169,7 +169,7 @@ final class PayoutFile {
           throw new IllegalStateException("The payouts were not recorded within " + TIMEOUT);
         } else if (mode == Mode.FILE_BESIDE_MAILS) {
           queue.enqueueAndCommit(MAIL.request("mail-" + n, n));
-          boolean unused = mails.tryAcquire(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+          var _ = mails.tryAcquire(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
           longestMail = Math.max(longestMail, System.nanoTime() - now);
         }
       }

@@ -79,10 +79,12 @@ final class ScenarioTrials implements AutoCloseable {
     } finally {
       endTrial();
     }
-    if (scenario.kind == Scenario.Kind.OLD_SNAPSHOT) {
+switch (scenario.kind) {
+case OLD_SNAPSHOT -> {
       holdSnapshot();
       monitor.execute(History.deadJobs(scaled(360_000), 5));
-    } else if (scenario.kind == Scenario.Kind.LONG_REPORT) {
+}
+case LONG_REPORT -> {
       holdSnapshot();
       int jobs = scaled(3_600 * LONG_REPORT_RATE);
       if (contender.isFence()) {
@@ -95,9 +97,10 @@ final class ScenarioTrials implements AutoCloseable {
         monitor.execute(History.deadTasks(jobs, LONG_REPORT_RATE));
         monitor.execute(History.analyzeBusyTasks(waiting));
       }
-    } else if (scenario.kind == Scenario.Kind.AGED) {
-      monitor.execute(History.finishedJobs(scaled(300_000)));
-    }
+}
+case AGED -> monitor.execute(History.finishedJobs(scaled(300_000)));
+default -> {}
+}
   }
 
   private void holdSnapshot() throws SQLException {

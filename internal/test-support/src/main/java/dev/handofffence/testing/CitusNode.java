@@ -73,7 +73,7 @@ public final class CitusNode {
     set("synchronous_standby_names", "absent");
     // The setting takes effect asynchronously, so keep committing until a commit blocks.
     var isHeld = new AtomicBoolean();
-    var unused =
+    var _ =
         inBackground(
             () -> {
               while (!isHeld.get()) {

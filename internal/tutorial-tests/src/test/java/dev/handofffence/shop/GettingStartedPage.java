@@ -100,7 +100,7 @@ final class GettingStartedPage {
         .doesNotContain("cents for order");
   }
 
-  /** Adds the dependencies, the plugin and the test of docs/guides/testing.md to the tutorial. */
+  /** Adds the dependencies and the test of docs/guides/testing.md to the tutorial. */
   void addTest() throws IOException {
     for (Block block : blocks) {
       if (block.file().startsWith("src/test/")) {
@@ -109,9 +109,8 @@ final class GettingStartedPage {
         Files.writeString(
             folder.resolve("build.gradle.kts"), block.text(), StandardOpenOption.APPEND);
       } else if (block.language().equals("xml")) {
-        String end = block.text().startsWith("<plugin>") ? "</plugins>" : "</dependencies>";
         StringBuilder pom = new StringBuilder(Files.readString(folder.resolve("pom.xml")));
-        Files.writeString(folder.resolve("pom.xml"), pom.insert(pom.indexOf(end), block.text()));
+        Files.writeString(folder.resolve("pom.xml"), pom.insert(pom.indexOf("</dependencies>"), block.text()));
       }
     }
   }

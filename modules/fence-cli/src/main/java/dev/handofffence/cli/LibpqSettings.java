@@ -57,7 +57,7 @@ record LibpqSettings(Map<String, String> environment) {
           new Limited("PGSSLCRLDIR", Set.of(), CONNECT_WITHOUT),
           new Limited("PGSSLCERTMODE", Set.of("allow"), CONNECT_WITHOUT),
           new Limited("PGSSLSNI", Set.of("1"), CONNECT_WITHOUT),
-          // Java 17 offers TLS 1.2 and 1.3, and the driver has no setting for that.
+          // Java offers TLS 1.2 and 1.3, and the driver has no setting for that.
           new Limited(
               "PGSSLMINPROTOCOLVERSION", Set.of("tlsv1", "tlsv1.1", "tlsv1.2"), CONNECT_WITHOUT),
           new Limited("PGSSLMAXPROTOCOLVERSION", Set.of("tlsv1.3"), CONNECT_WITHOUT));

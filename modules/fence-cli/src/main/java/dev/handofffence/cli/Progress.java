@@ -35,7 +35,7 @@ final class Progress {
     lastLineNanos = startNanos;
     status = () -> "";
     timer = Executors.newSingleThreadScheduledExecutor();
-    var unused =
+    var _ =
         timer.scheduleWithFixedDelay(() -> printAfter(MAX_SECONDS_OF_SILENCE), 1, 1, SECONDS);
   }
 

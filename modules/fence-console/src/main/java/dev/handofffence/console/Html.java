@@ -61,14 +61,11 @@ record Html(String markup) {
   }
 
   private static void append(StringBuilder markup, Object value) {
-    if (value instanceof Html html) {
-      markup.append(html.markup());
-    } else if (value instanceof Iterable<?> list) {
-      list.forEach(item -> append(markup, item));
-    } else if (value instanceof Optional<?> optional) {
-      optional.ifPresent(present -> append(markup, present));
-    } else {
-      escape(markup, value.toString());
+    switch (value) {
+      case Html html -> markup.append(html.markup());
+      case Iterable<?> list -> list.forEach(item -> append(markup, item));
+      case Optional<?> optional -> optional.ifPresent(present -> append(markup, present));
+      default -> escape(markup, value.toString());
     }
   }
 

@@ -32,7 +32,7 @@ final class RequestThreads implements Executor, AutoCloseable {
   RequestThreads(Duration timeout) {
     timeoutNanos = timeout.toNanos();
     threads.allowCoreThreadTimeOut(true);
-    var unused = timer.scheduleWithFixedDelay(this::interruptOverdue, 1, 1, TimeUnit.SECONDS);
+    var _ = timer.scheduleWithFixedDelay(this::interruptOverdue, 1, 1, TimeUnit.SECONDS);
   }
 
   @Override

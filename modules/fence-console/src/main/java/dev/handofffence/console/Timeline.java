@@ -57,7 +57,7 @@ record Timeline(PageContext context, WorkDetails details) {
         times.put(entries.get(entries.size() - back), Instant.parse(time.group(1)));
       }
     }
-    return times;
+    return Map.copyOf(times);
   }
 
   /**

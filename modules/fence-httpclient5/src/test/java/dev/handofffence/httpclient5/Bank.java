@@ -109,14 +109,15 @@ final class Bank implements AutoCloseable {
   void hangUp(int number, HangUp how) throws IOException, InterruptedException {
     awaitConnections(number);
     Connection connection = connections.get(number - 1);
-    if (how == HangUp.TIMEOUT_RESPONSE) {
+switch (how) {
+case TIMEOUT_RESPONSE -> {
       String response = "HTTP/1.1 408 Request Timeout\r\nConnection: close\r\n\r\n";
       connection.socket.getOutputStream().write(response.getBytes(ISO_8859_1));
-    } else if (how == HangUp.CLOSE) {
-      connection.socket.shutdownOutput();
-    } else if (how == HangUp.RESET) {
-      connection.tcp.setSoLinger(true, 0);
-    }
+}
+case CLOSE -> connection.socket.shutdownOutput();
+case RESET -> connection.tcp.setSoLinger(true, 0);
+default -> {}
+}
     connection.tcp.close();
     connection.reader.join(); // the socket is open until read() has returned
   }

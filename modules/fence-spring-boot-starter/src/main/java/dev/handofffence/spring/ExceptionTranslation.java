@@ -47,6 +47,7 @@ record ExceptionTranslation(Object target) implements InvocationHandler {
   }
 
   @Override
+  @SuppressWarnings("ReferenceEquality")
   public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
     if (ReflectionUtils.isEqualsMethod(method)) {
       return proxy == arguments[0];

@@ -43,23 +43,12 @@ final class FenceFailureAnalyzer implements FailureAnalyzer {
   }
 
   private @Nullable FailureAnalysis analysisOf(Throwable cause) {
-    if (cause instanceof SetupException setup) {
-      return new FailureAnalysis(setup.problem(), setup.fix(), setup);
-    } else if (cause instanceof FenceException fenceException) {
-      return new FailureAnalysis(fenceException.getMessage(), fix(fenceException), fenceException);
-    } else if (cause instanceof BindException binding
-        && FenceProperties.includes(binding.getName())) {
-      return misnamedProperties(binding);
-    } else if (cause instanceof UnsupportedClassVersionError error && isJooqError(error)) {
-      return new FailureAnalysis(
-          "The application's jOOQ version does not support Java "
-              + Runtime.version().feature()
-              + ": jOOQ 3.20 and later need Java 21.",
-          "Run the application on Java 21 or later, or set the build property jooq.version"
-              + " to 3.19.40.",
-          error);
-    }
-    return null;
+    return switch (cause) {
+      case SetupException setup -> new FailureAnalysis(setup.problem(), setup.fix(), setup);
+      case FenceException fence -> new FailureAnalysis(fence.getMessage(), fix(fence), fence);
+      case BindException binding when FenceProperties.includes(binding.getName()) -> misnamedProperties(binding);
+      default -> null;
+    };
   }
 
   private static @Nullable FailureAnalysis misnamedProperties(BindException failure) {
@@ -81,10 +70,6 @@ final class FenceFailureAnalyzer implements FailureAnalyzer {
   private static String describeUnknown(ConfigurationProperty property) {
     return "The property %s is unknown. Origin: %s"
         .formatted(property.getName(), property.getOrigin());
-  }
-
-  private static boolean isJooqError(UnsupportedClassVersionError error) {
-    return String.valueOf(error.getMessage()).contains("org/jooq/");
   }
 
   /**

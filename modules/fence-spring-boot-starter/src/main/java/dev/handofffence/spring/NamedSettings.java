@@ -117,7 +117,7 @@ record NamedSettings<T>(
       String name = name(variables, key, setting, known);
       ConfigurationPropertyName group =
           groups.computeIfAbsent(
-              name, unused -> ConfigurationPropertyName.of(prefix + "[" + name + "]"));
+              name, _ -> ConfigurationPropertyName.of(prefix + "[" + name + "]"));
       ConfigurationProperty variable = variables.getConfigurationProperty(key);
       if (variable == null) {
         throw unknownSetting(variables, key);

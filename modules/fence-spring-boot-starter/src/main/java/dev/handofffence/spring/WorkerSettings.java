@@ -15,7 +15,7 @@ import org.springframework.core.task.VirtualThreadTaskExecutor;
  * @param concurrency Maximum concurrent attempts. Defaults to 32.
  * @param connectionPoolSize Maximum size of the connection pool. Defaults to the size that the pool
  *     reports, or to 10 if the DataSource does not unwrap to a known pool.
- * @param virtualThreads Whether to run executors on virtual threads. Requires Java 21.
+ * @param virtualThreads Whether to run executors on virtual threads.
  * @param name Worker name shown to operators. Defaults to the process ID and HOSTNAME.
  * @param useNotifications Whether LISTEN/NOTIFY wakes an idle worker. Set it to false behind a
  *     connection pooler in transaction mode. Defaults to true.
@@ -62,18 +62,9 @@ record WorkerSettings(
     Optional.ofNullable(heartbeatInterval).ifPresent(worker::heartbeatInterval);
     Optional.ofNullable(stallThreshold).ifPresent(worker::stallThreshold);
     if (virtualThreads) {
-      worker.threadPool(newVirtualThreads());
+      worker.threadPool(new VirtualThreadTaskExecutor("handoff-fence-executor-"));
     }
     ShutdownTimeouts shutdown = ShutdownTimeouts.within(shutdownPhase, drainTimeout, stopTimeout);
     worker.drainTimeout(shutdown.drain()).stopTimeout(shutdown.stop());
-  }
-
-  private static Executor newVirtualThreads() {
-    if (Runtime.version().feature() < 21) {
-      throw new SetupException(
-          "Java " + Runtime.version().feature() + " has no virtual threads.",
-          "Run the application on Java 21 or later, or remove fence.worker.virtual-threads.");
-    }
-    return new VirtualThreadTaskExecutor("handoff-fence-executor-");
   }
 }

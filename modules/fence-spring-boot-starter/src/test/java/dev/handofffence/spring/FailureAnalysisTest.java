@@ -170,16 +170,6 @@ class FailureAnalysisTest {
   }
 
   @Test
-  void incompatibleJooq_suggestsNewerJavaOrOlderJooq() {
-    Throwable failure =
-        new BeanCreationException(
-            "workQueue",
-            new UnsupportedClassVersionError(
-                "org/jooq/DSLContext has been compiled by a more recent version"));
-    assertThat(analyze(failure).getAction()).contains("Java 21").contains("3.19");
-  }
-
-  @Test
   void everyProblem_hasAnAction() {
     for (Problem problem : Problem.values()) {
       assertThat(analyze(new FenceException(problem)).getAction()).isNotBlank();

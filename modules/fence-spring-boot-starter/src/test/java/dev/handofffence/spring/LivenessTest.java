@@ -137,6 +137,7 @@ class LivenessTest {
     return proxy(Worker.class, method -> method.equals("health") ? health : 0);
   }
 
+  @SuppressWarnings("ReferenceEquality")
   private static <T> T proxy(Class<T> type, Function<String, Object> answers) {
     return type.cast(
         Proxy.newProxyInstance(

@@ -135,7 +135,7 @@ class PropertyMistakesTest {
   private static FenceProperties bind(Map<String, Object> settings) {
     try (var context =
         SmallContext.start(
-            unused -> {}, settings, StripeAutoConfiguration.class, LifecycleProperties.class)) {
+            _ -> {}, settings, StripeAutoConfiguration.class, LifecycleProperties.class)) {
       return context.getBean(FenceProperties.class);
     }
   }

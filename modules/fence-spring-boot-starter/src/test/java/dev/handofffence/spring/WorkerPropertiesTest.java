@@ -111,16 +111,10 @@ class WorkerPropertiesTest {
   }
 
   @Test
-  void virtualThreads_needJava21() {
+  void virtualThreads_runTheExecutors() {
     Map<String, Object> properties = Map.of("fence.worker.virtual-threads", "true");
-    if (Runtime.version().feature() < 21) {
-      assertThatThrownBy(() -> optionsSetBy(properties)).hasMessageContaining("no virtual threads");
-    } else {
-      var threads =
-          (Executor) optionsSetBy(properties).getOrDefault("threadPool", List.of()).get(0);
-      assertThat(CompletableFuture.supplyAsync(Thread::currentThread, threads).join().toString())
-          .startsWith("VirtualThread");
-    }
+    var threads = (Executor) optionsSetBy(properties).getOrDefault("threadPool", List.of()).getFirst();
+    assertThat(CompletableFuture.supplyAsync(Thread::currentThread, threads).join().isVirtual()).isTrue();
   }
 
   /** Returns the arguments of each builder method that the starter calls for these properties. */

@@ -43,7 +43,7 @@ record RecordingBatchCall<P, R>(
   /** Returns a supplier that repeats what the application's function did for the job. */
   private Supplier<@Nullable WorkExit<R>> exit(
       Work<P, R> job,
-      Function<Work<P, R>, @Nullable WorkExit<R>> answers,
+      Function<Work<P, R>, ? extends @Nullable WorkExit<R>> answers,
       RecordedAttempt attempt) {
     try {
       WorkExit<R> exit = answers.apply(job);

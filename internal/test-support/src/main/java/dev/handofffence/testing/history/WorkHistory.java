@@ -64,7 +64,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
 
   Stream<ConsecutiveClaims> consecutiveClaims() {
     List<Permit> permits =
-        all(Permit.class).sorted(Comparator.comparing(Permit::generation)).toList();
+        all(Permit.class).sorted(Comparator.comparingInt(Permit::generation)).toList();
     return IntStream.range(1, permits.size())
         .mapToObj(i -> new ConsecutiveClaims(permits.get(i - 1), permits.get(i)));
   }
@@ -369,7 +369,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
   /** Returns the requests that repeated an unanswered one with only this answer and no live key. */
   Stream<Fact.Request> repeatsAfter(Answer answer) {
     List<Fact.Request> requests =
-        all(Fact.Request.class).sorted(Comparator.comparing(Fact.Request::generation)).toList();
+        all(Fact.Request.class).sorted(Comparator.comparingInt(Fact.Request::generation)).toList();
     return IntStream.range(1, requests.size())
         .filter(i -> reliesOn(answer, requests.get(i - 1), requests.get(i)))
         .mapToObj(requests::get);
