@@ -245,14 +245,13 @@ class Tests {
     private static String regex(String pattern) {
       return Pattern.compile("\\*\\*\\.?|\\W")
           .matcher(pattern)
-          .replaceAll(
-              symbol ->
-                  Matcher.quoteReplacement(
-                      switch (symbol.group()) {
-                        case "**", "**." -> ".*";
-                        case "*" -> "[^.]*";
-                        default -> Pattern.quote(symbol.group());
-                      }));
+          .replaceAll(symbol ->
+              Matcher.quoteReplacement(
+                  switch (symbol.group()) {
+                    case "**", "**." -> ".*";
+                    case "*" -> "[^.]*";
+                    default -> Pattern.quote(symbol.group());
+                  }));
     }
 
     @Override

@@ -48,15 +48,14 @@ class ExecutableJarIT {
       }
       await()
           .atMost(TIMEOUT)
-          .untilAsserted(
-              () -> {
-                assertThat(client.get("/actuator/prometheus").body())
-                    .containsPattern("hikaricp_connections_max\\S* 10.0");
-                assertThat(
-                        db.fetch(
-                            "select pid from pg_stat_activity where wait_event_type = 'Lock' and query like '%from customer%'"))
-                    .hasSize(3);
-              });
+          .untilAsserted(() -> {
+            assertThat(client.get("/actuator/prometheus").body())
+                .containsPattern("hikaricp_connections_max\\S* 10.0");
+            assertThat(
+                    db.fetch(
+                        "select pid from pg_stat_activity where wait_event_type = 'Lock' and query like '%from customer%'"))
+                .hasSize(3);
+          });
       for (int i = 0; i < ORDERS; i++) {
         assertThat(client.get("/orders").body()).contains("\"open\"");
       }

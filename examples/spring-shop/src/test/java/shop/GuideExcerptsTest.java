@@ -20,10 +20,9 @@ class GuideExcerptsTest {
   void excerpts_matchTheSource(String page) throws IOException {
     assertThat(BLOCK.matcher(Files.readString(Path.of("../../docs", page))).results())
         .isNotEmpty()
-        .allSatisfy(
-            block ->
-                assertThat(Path.of("src/main/java", block.group(1)))
-                    .content()
-                    .containsIgnoringWhitespaces(block.group(2)));
+        .allSatisfy(block ->
+            assertThat(Path.of("src/main/java", block.group(1)))
+                .content()
+                .containsIgnoringWhitespaces(block.group(2)));
   }
 }

@@ -22,12 +22,12 @@ final class IncidentClock {
     this.timestampUpdates =
         sql.fetch(
                 """
-        select format('update durable.%I set %s from (select make_interval(secs => ?)) as shift (passed)',
-                      table_name, string_agg(format('%1$I = %1$I - passed', column_name), ', '))
-        from information_schema.columns join information_schema.tables using (table_schema, table_name)
-        where table_schema = 'durable' and table_type = 'BASE TABLE' and udt_name = 'timestamptz' and column_name <> 'bucket'
-        group by table_name
-        """)
+                select format('update durable.%I set %s from (select make_interval(secs => ?)) as shift (passed)',
+                              table_name, string_agg(format('%1$I = %1$I - passed', column_name), ', '))
+                from information_schema.columns join information_schema.tables using (table_schema, table_name)
+                where table_schema = 'durable' and table_type = 'BASE TABLE' and udt_name = 'timestamptz' and column_name <> 'bucket'
+                group by table_name
+                """)
             .getValues(0, String.class);
   }
 
@@ -36,12 +36,11 @@ final class IncidentClock {
     long now = System.nanoTime();
     double seconds = Math.max(0, 60 - (now - minuteStartedAt) / 1e9);
     minuteStartedAt = now;
-    sql.transaction(
-        tx -> {
-          // Disable the triggers that reject changes to a job's history.
-          tx.dsl().execute("set local session_replication_role = replica");
-          timestampUpdates.forEach(update -> tx.dsl().execute(update, seconds));
-        });
+    sql.transaction(tx -> {
+      // Disable the triggers that reject changes to a job's history.
+      tx.dsl().execute("set local session_replication_role = replica");
+      timestampUpdates.forEach(update -> tx.dsl().execute(update, seconds));
+    });
     renumberBuckets(1);
   }
 

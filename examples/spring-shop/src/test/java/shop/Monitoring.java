@@ -82,54 +82,49 @@ final class Monitoring {
     FIRING
         .matcher(evaluate(minutes, directory))
         .results()
-        .forEach(
-            match ->
-                firing
-                    .computeIfAbsent(
-                        List.of(
-                            match.group(1), Objects.toString(match.group(2), ""), match.group(3)),
-                        labels -> new BitSet())
-                    .set(Integer.parseInt(match.group(4))));
+        .forEach(match ->
+            firing
+                .computeIfAbsent(
+                    List.of(match.group(1), Objects.toString(match.group(2), ""), match.group(3)),
+                    labels -> new BitSet())
+                .set(Integer.parseInt(match.group(4))));
     List<Alert> alerts = new ArrayList<>();
-    firing.forEach(
-        (labels, times) -> {
-          for (int from = times.nextSetBit(0);
-              from >= 0;
-              from = times.nextSetBit(times.nextClearBit(from))) {
-            int until = times.nextClearBit(from);
-            assertThat(until).as("the end of %s", labels).isLessThan(minutes.size());
-            alerts.add(
-                new Alert(
-                    labels.get(0),
-                    labels.get(1),
-                    labels.get(2).equals("page"),
-                    ofMinutes(minutes.get(from).number),
-                    ofMinutes(minutes.get(until).number)));
-          }
-        });
+    firing.forEach((labels, times) -> {
+      for (int from = times.nextSetBit(0);
+          from >= 0;
+          from = times.nextSetBit(times.nextClearBit(from))) {
+        int until = times.nextClearBit(from);
+        assertThat(until).as("the end of %s", labels).isLessThan(minutes.size());
+        alerts.add(
+            new Alert(
+                labels.get(0),
+                labels.get(1),
+                labels.get(2).equals("page"),
+                ofMinutes(minutes.get(from).number),
+                ofMinutes(minutes.get(until).number)));
+      }
+    });
     alerts.sort(Comparator.comparing(Alert::from));
     return alerts;
   }
 
   private List<Minute> minutes() {
     List<Minute> minutes = new ArrayList<>();
-    changes.forEach(
-        (first, values) -> {
-          long nextChange = Objects.requireNonNullElse(changes.higherKey(first), Long.MAX_VALUE);
-          LongStream.range(first, Math.min(nextChange, first + MAX_UNCHANGED_MINUTES))
-              .forEach(number -> minutes.add(new Minute(number, values)));
-        });
+    changes.forEach((first, values) -> {
+      long nextChange = Objects.requireNonNullElse(changes.higherKey(first), Long.MAX_VALUE);
+      LongStream.range(first, Math.min(nextChange, first + MAX_UNCHANGED_MINUTES))
+          .forEach(number -> minutes.add(new Minute(number, values)));
+    });
     return minutes;
   }
 
   private String evaluate(List<Minute> minutes, Path directory) throws IOException {
     String series =
         series().stream()
-            .map(
-                name ->
-                    minutes.stream()
-                        .map(minute -> minute.values.getOrDefault(name, "stale"))
-                        .collect(joining(" ", "      - {series: '" + name + "', values: '", "'}")))
+            .map(name ->
+                minutes.stream()
+                    .map(minute -> minute.values.getOrDefault(name, "stale"))
+                    .collect(joining(" ", "      - {series: '" + name + "', values: '", "'}")))
             .collect(joining("\n"));
     // Expects no alert, so that promtool prints a series for each minute in which one fires.
     Path test =

@@ -158,11 +158,10 @@ final class Month implements AutoCloseable {
     }
     for (int i = 0; i < payoutCount; i++) {
       String payout = "payout-" + ++lastPayout;
-      db.transaction(
-          tx -> {
-            queue.in(tx).enqueue(PayoutBank.TRANSFER.request(payout, 50_000L));
-            tx.dsl().execute("INSERT INTO payout VALUES (?)", payout);
-          });
+      db.transaction(tx -> {
+        queue.in(tx).enqueue(PayoutBank.TRANSFER.request(payout, 50_000L));
+        tx.dsl().execute("INSERT INTO payout VALUES (?)", payout);
+      });
     }
   }
 
@@ -277,9 +276,8 @@ final class Month implements AutoCloseable {
             .alwaysAuthorized()
             .sendWith(
                 shop.bean(StripeAccount.class)
-                    .payment(
-                        payload ->
-                            PaymentIntentCreateParams.builder().setCurrency(payload.currency())))
+                    .payment(payload ->
+                        PaymentIntentCreateParams.builder().setCurrency(payload.currency())))
             .onCompletion((tx, work) -> orders.recordPayment(UUID.fromString(work.key()), work));
     return release(charge, bank.definition("missing_column"));
   }

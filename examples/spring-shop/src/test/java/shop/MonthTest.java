@@ -121,12 +121,11 @@ class MonthTest {
     assertThat(month.operator.conflicts()).isEmpty();
     assertThat(month.operator.statistics(WorkStatistics.Period.HOUR).unfinished()).isEmpty();
     assertThat(month.decisions)
-        .allSatisfy(
-            decision -> {
-              assertThat(decision.contract()).isIn("transfer", "canceled charge-card");
-              assertThat(decision.reason()).isEqualTo("not_found");
-              assertThat(decision.providerHasIt()).isFalse();
-            });
+        .allSatisfy(decision -> {
+          assertThat(decision.contract()).isIn("transfer", "canceled charge-card");
+          assertThat(decision.reason()).isEqualTo("not_found");
+          assertThat(decision.providerHasIt()).isFalse();
+        });
   }
 
   /** Failed and returned debits are visible, but are no incident. */
@@ -156,10 +155,9 @@ class MonthTest {
   /** Returns the pages that begin during an incident, and end soon after it. */
   private static List<Alert> lastingThrough(List<Alert> pages, Duration start, Duration length) {
     return pages.stream()
-        .filter(
-            page ->
-                isWithin(page.from(), start, length)
-                    && isWithin(page.until(), start.plus(length), RECOVERY))
+        .filter(page ->
+            isWithin(page.from(), start, length)
+                && isWithin(page.until(), start.plus(length), RECOVERY))
         .toList();
   }
 

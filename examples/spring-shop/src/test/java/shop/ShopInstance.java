@@ -33,15 +33,11 @@ record ShopInstance(ConfigurableApplicationContext context, HikariDataSource poo
     Collections.addAll(arguments, settings);
     return new ShopInstance(
         new SpringApplicationBuilder(ShopApplication.class)
-            .initializers(
-                context -> {
-                  context.getBeanFactory().registerSingleton("dataSource", pool);
-                  beans.forEach(
-                      bean ->
-                          context
-                              .getBeanFactory()
-                              .registerSingleton(bean.getClass().getName(), bean));
-                })
+            .initializers(context -> {
+              context.getBeanFactory().registerSingleton("dataSource", pool);
+              beans.forEach(bean ->
+                  context.getBeanFactory().registerSingleton(bean.getClass().getName(), bean));
+            })
             .run(arguments.toArray(String[]::new)),
         pool);
   }

@@ -251,13 +251,12 @@ class WrongAmountsDrillTest {
         .alwaysAuthorized()
         .sendWith(
             shop.bean(StripeAccount.class)
-                .payment(
-                    cents ->
-                        PaymentIntentCreateParams.builder()
-                            .setAmount(cents)
-                            .setCurrency("usd")
-                            .setCustomer("cus_1")
-                            .setPaymentMethod(CARD)));
+                .payment(cents ->
+                    PaymentIntentCreateParams.builder()
+                        .setAmount(cents)
+                        .setCurrency("usd")
+                        .setCustomer("cus_1")
+                        .setPaymentMethod(CARD)));
   }
 
   private void storeSchedule(long cents) {

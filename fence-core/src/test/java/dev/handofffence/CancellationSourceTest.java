@@ -77,10 +77,9 @@ class CancellationSourceTest {
     StackOverflowError error = new StackOverflowError();
     source
         .token()
-        .onCancel(
-            () -> {
-              throw error;
-            });
+        .onCancel(() -> {
+          throw error;
+        });
     source.token().onCancel(runs::incrementAndGet);
 
     assertThatThrownBy(source::cancel).isSameAs(error);
@@ -172,22 +171,20 @@ class CancellationSourceTest {
     CancellationToken.Registration registration =
         source
             .token()
-            .onCancel(
-                () -> {
-                  running.countDown();
-                  awaitQuietly(proceed);
-                  runs.incrementAndGet();
-                });
+            .onCancel(() -> {
+              running.countDown();
+              awaitQuietly(proceed);
+              runs.incrementAndGet();
+            });
     ExecutorService threads = Executors.newSingleThreadExecutor();
     try {
       Future<?> canceling = threads.submit(source::cancel);
       running.await();
       FutureTask<Integer> seenAfterClose =
-          new FutureTask<>(
-              () -> {
-                registration.close();
-                return runs.get();
-              });
+          new FutureTask<>(() -> {
+            registration.close();
+            return runs.get();
+          });
       Thread closer = new Thread(seenAfterClose);
       closer.start();
       // Keep the action running until close() has either blocked or returned too early.
@@ -210,11 +207,10 @@ class CancellationSourceTest {
     holder[0] =
         source
             .token()
-            .onCancel(
-                () -> {
-                  holder[0].close();
-                  runs.incrementAndGet();
-                });
+            .onCancel(() -> {
+              holder[0].close();
+              runs.incrementAndGet();
+            });
     source.cancel();
     assertThat(runs).hasValue(1);
   }
@@ -228,18 +224,16 @@ class CancellationSourceTest {
         AtomicInteger ran = new AtomicInteger();
         CyclicBarrier start = new CyclicBarrier(2);
         Future<?> canceling =
-            threads.submit(
-                () -> {
-                  start.await();
-                  raced.cancel();
-                  return ran;
-                });
+            threads.submit(() -> {
+              start.await();
+              raced.cancel();
+              return ran;
+            });
         Future<?> registering =
-            threads.submit(
-                () -> {
-                  start.await();
-                  return raced.token().onCancel(ran::incrementAndGet);
-                });
+            threads.submit(() -> {
+              start.await();
+              return raced.token().onCancel(ran::incrementAndGet);
+            });
         canceling.get();
         registering.get();
         assertThat(ran).hasValue(1);

@@ -75,11 +75,10 @@ class QuarkusPoolTest {
   @Test
   void terminatedSessions_loseNoConnection() throws SQLException {
     for (int restart = 0; restart < 3; restart++) {
-      besideQueries(
-          () -> {
-            unpooled.fetch("select pg_terminate_backend(pid, 60000)" + OTHER_SESSIONS);
-            charge();
-          });
+      besideQueries(() -> {
+        unpooled.fetch("select pg_terminate_backend(pid, 60000)" + OTHER_SESSIONS);
+        charge();
+      });
       queryOnEach(FREE_CONNECTIONS); // the pool notices a dead idle connection only at its next use
 
       assertThat(failures)
@@ -96,16 +95,15 @@ class QuarkusPoolTest {
       matches = ".+",
       disabledReason = "reconfigures the server")
   void readOnlyServer_losesNoConnectionAndFailsNoQuery() throws SQLException {
-    besideQueries(
-        () -> {
-          try {
-            alterSystem("set default_transaction_read_only = on");
-            until(() -> !worker.health().isHealthy());
-          } finally {
-            alterSystem("reset default_transaction_read_only");
-          }
-          until(() -> worker.health().isHealthy());
-        });
+    besideQueries(() -> {
+      try {
+        alterSystem("set default_transaction_read_only = on");
+        until(() -> !worker.health().isHealthy());
+      } finally {
+        alterSystem("reset default_transaction_read_only");
+      }
+      until(() -> worker.health().isHealthy());
+    });
 
     assertRecovered();
   }
@@ -133,10 +131,9 @@ class QuarkusPoolTest {
           Stream.generate(() -> inBackground(() -> query("select pg_advisory_xact_lock(42)")))
               .limit(FREE_CONNECTIONS)
               .toList();
-      until(
-          () ->
-              unpooled.fetch("select pid" + OTHER_SESSIONS + " and wait_event = 'advisory'").size()
-                  == FREE_CONNECTIONS);
+      until(() ->
+          unpooled.fetch("select pid" + OTHER_SESSIONS + " and wait_event = 'advisory'").size()
+              == FREE_CONNECTIONS);
 
       producer.cancel(ChargeCard.CONTRACT, id);
       until(executor.cancellations.get(id)::isCanceled);
@@ -179,13 +176,12 @@ class QuarkusPoolTest {
   private void besideQueries(Runnable fault) {
     AtomicBoolean hasEnded = new AtomicBoolean();
     CompletableFuture<Void> queries =
-        inBackground(
-            () -> {
-              do {
-                // Reading a void column takes another query, whose SQLSTATE jOOQ would hide.
-                query("select 1 from pg_sleep(0.05)");
-              } while (!hasEnded.get());
-            });
+        inBackground(() -> {
+          do {
+            // Reading a void column takes another query, whose SQLSTATE jOOQ would hide.
+            query("select 1 from pg_sleep(0.05)");
+          } while (!hasEnded.get());
+        });
     try {
       fault.run();
     } finally {

@@ -11,14 +11,13 @@ record Orders(DSLContext db, WorkQueue queue) {
 
   UUID create(int customer, long cents) {
     Charge charge = new Charge(UUID.randomUUID(), customer, cents);
-    db.transaction(
-        tx -> {
-          queue.in(tx).enqueue(ChargeCard.CONTRACT.request("order-" + charge.orderId(), charge));
-          tx.dsl()
-              .insertInto(ORDERS, ORDERS.ID, ORDERS.CUSTOMER_ID, ORDERS.AMOUNT_CENTS)
-              .values(charge.orderId(), customer, cents)
-              .execute();
-        });
+    db.transaction(tx -> {
+      queue.in(tx).enqueue(ChargeCard.CONTRACT.request("order-" + charge.orderId(), charge));
+      tx.dsl()
+          .insertInto(ORDERS, ORDERS.ID, ORDERS.CUSTOMER_ID, ORDERS.AMOUNT_CENTS)
+          .values(charge.orderId(), customer, cents)
+          .execute();
+    });
     return charge.orderId();
   }
 }

@@ -9,26 +9,24 @@ import org.jooq.DSLContext;
 record Sellers(DSLContext dsl, String scope) {
 
   void add(int seller) {
-    dsl.transaction(
-        tx -> {
-          DurableSql.setScope(tx, scope);
-          tx.dsl().insertInto(PAYOUT_AUTHORITY).values(scope, seller, true).execute();
-        });
+    dsl.transaction(tx -> {
+      DurableSql.setScope(tx, scope);
+      tx.dsl().insertInto(PAYOUT_AUTHORITY).values(scope, seller, true).execute();
+    });
   }
 
   void revoke(int seller) {
-    dsl.transaction(
-        tx -> {
-          DurableSql.setScope(tx, scope);
-          int updated =
-              tx.dsl()
-                  .update(PAYOUT_AUTHORITY)
-                  .set(PAYOUT_AUTHORITY.AUTHORIZED, false)
-                  .where(PAYOUT_AUTHORITY.SCOPE_ID.eq(scope), PAYOUT_AUTHORITY.SELLER_ID.eq(seller))
-                  .execute();
-          if (updated != 1) {
-            throw new IllegalArgumentException("No seller " + seller + " in scope " + scope);
-          }
-        });
+    dsl.transaction(tx -> {
+      DurableSql.setScope(tx, scope);
+      int updated =
+          tx.dsl()
+              .update(PAYOUT_AUTHORITY)
+              .set(PAYOUT_AUTHORITY.AUTHORIZED, false)
+              .where(PAYOUT_AUTHORITY.SCOPE_ID.eq(scope), PAYOUT_AUTHORITY.SELLER_ID.eq(seller))
+              .execute();
+      if (updated != 1) {
+        throw new IllegalArgumentException("No seller " + seller + " in scope " + scope);
+      }
+    });
   }
 }

@@ -72,13 +72,12 @@ class FailureModesTest {
       TestWorker worker,
       DSLContext db,
       Function<PayoutProvider, WorkDefinition<Payout, String>> job) {
-    db.transaction(
-        tx -> {
-          DurableSql.setScope(tx, "default");
-          tx.dsl()
-              .execute(
-                  "insert into payout_authority values ('default', 1, true) on conflict do nothing");
-        });
+    db.transaction(tx -> {
+      DurableSql.setScope(tx, "default");
+      tx.dsl()
+          .execute(
+              "insert into payout_authority values ('default', 1, true) on conflict do nothing");
+    });
     FakeProvider<String> bank = FakeProvider.returning(() -> "po_1");
     worker.register(job.apply((key, payout) -> bank.call(key)));
 

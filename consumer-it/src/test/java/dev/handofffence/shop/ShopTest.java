@@ -116,10 +116,9 @@ class ShopTest {
   void declinedCard_failsTheJob() {
     UUID order = shop.orders.create(CUSTOMER_1, 1999);
 
-    shop.runOnce(
-        (key, charge) -> {
-          throw new CardDeclined();
-        });
+    shop.runOnce((key, charge) -> {
+      throw new CardDeclined();
+    });
 
     assertThat(shop.completions(order)).containsExactly("NO");
     assertThat(shop.queue.find(ChargeCard.CONTRACT, "order-" + order).orElseThrow().code())
@@ -129,11 +128,10 @@ class ShopTest {
   @Test
   void lostResponse_isRetriedWithTheSameKey() {
     UUID order = shop.orders.create(CUSTOMER_1, 1999);
-    shop.runOnce(
-        (key, charge) -> {
-          bank.charge(key, charge);
-          throw new IOException("the response was lost");
-        });
+    shop.runOnce((key, charge) -> {
+      bank.charge(key, charge);
+      throw new IOException("the response was lost");
+    });
     assertThat(shop.completions(order)).isEmpty();
 
     shop.takeOver(order, bank);
@@ -174,16 +172,15 @@ class ShopTest {
             .limit(DSL.inline(1))
             .asTable("payment");
     var payments =
-        shop.db.transactionResult(
-            tx -> {
-              DurableSql.setScope(tx, "default");
-              return tx.dsl()
-                  .select(ORDERS.ID, payment.field(WORK_STATUS.STATE))
-                  .from(ORDERS)
-                  .leftJoin(DSL.lateral(payment))
-                  .on(DSL.trueCondition())
-                  .fetch();
-            });
+        shop.db.transactionResult(tx -> {
+          DurableSql.setScope(tx, "default");
+          return tx.dsl()
+              .select(ORDERS.ID, payment.field(WORK_STATUS.STATE))
+              .from(ORDERS)
+              .leftJoin(DSL.lateral(payment))
+              .on(DSL.trueCondition())
+              .fetch();
+        });
 
     assertThat(payments)
         .extracting(row -> row.value1(), row -> row.value2())

@@ -69,38 +69,36 @@ class TenantsTest {
     var other = WORK_STATUS.as("other");
 
     DSL.using(shop.dataSource, SQLDialect.POSTGRES, settings)
-        .transaction(
-            tx -> {
-              DurableSql.setScope(tx, "books");
-              var row = tx.dsl().selectFrom(WORK_STATUS).fetchSingle();
-              var plain = tx.dsl().fetchSingle("TABLE durable.work_status");
-              assertThat(row.intoMap().keySet()).isEqualTo(plain.intoMap().keySet());
-              assertThat(row.intoArray())
-                  .containsExactly(
-                      "books",
-                      "order-1",
-                      job.workId(),
-                      job.providerKey(),
-                      "charge-card",
-                      WorkState.READY,
-                      Effect.NO,
-                      null,
-                      plain.get("enqueued_at", Instant.class));
-              assertThat(
-                      tx.dsl()
-                          .select(other.EFFECT)
-                          .from(WORK_STATUS.join(other).on(other.WORK_ID.eq(WORK_STATUS.WORK_ID)))
-                          .where(other.STATE.eq(WorkState.READY))
-                          .fetch(other.EFFECT))
-                  .containsExactly(Effect.NO);
-            });
+        .transaction(tx -> {
+          DurableSql.setScope(tx, "books");
+          var row = tx.dsl().selectFrom(WORK_STATUS).fetchSingle();
+          var plain = tx.dsl().fetchSingle("TABLE durable.work_status");
+          assertThat(row.intoMap().keySet()).isEqualTo(plain.intoMap().keySet());
+          assertThat(row.intoArray())
+              .containsExactly(
+                  "books",
+                  "order-1",
+                  job.workId(),
+                  job.providerKey(),
+                  "charge-card",
+                  WorkState.READY,
+                  Effect.NO,
+                  null,
+                  plain.get("enqueued_at", Instant.class));
+          assertThat(
+                  tx.dsl()
+                      .select(other.EFFECT)
+                      .from(WORK_STATUS.join(other).on(other.WORK_ID.eq(WORK_STATUS.WORK_ID)))
+                      .where(other.STATE.eq(WorkState.READY))
+                      .fetch(other.EFFECT))
+              .containsExactly(Effect.NO);
+        });
   }
 
   private List<String> keysOf(String tenant) {
-    return shop.db.transactionResult(
-        tx -> {
-          DurableSql.setScope(tx, tenant);
-          return tx.dsl().fetchValues(WORK_STATUS.KEY);
-        });
+    return shop.db.transactionResult(tx -> {
+      DurableSql.setScope(tx, tenant);
+      return tx.dsl().fetchValues(WORK_STATUS.KEY);
+    });
   }
 }

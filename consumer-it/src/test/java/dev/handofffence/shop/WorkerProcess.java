@@ -187,13 +187,12 @@ final class WorkerProcess implements AutoCloseable {
 
     @Override
     public <T> T inNewTransaction(TransactionalCallable<T> body) {
-      return db.transactionResult(
-          tx -> {
-            T result = body.run(tx);
-            pauseIfAt(next, pausePoint);
-            next = Point.CALLBACK_NOT_COMMITTED;
-            return result;
-          });
+      return db.transactionResult(tx -> {
+        T result = body.run(tx);
+        pauseIfAt(next, pausePoint);
+        next = Point.CALLBACK_NOT_COMMITTED;
+        return result;
+      });
     }
   }
 }

@@ -2,7 +2,6 @@ package shop.sellers;
 
 import static shop.sellers.FilePayouts.PAYOUT;
 
-import org.jspecify.annotations.Nullable;
 import dev.handofffence.Effect;
 import dev.handofffence.WorkQueue;
 import java.time.Instant;
@@ -12,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.http.HttpStatus;

@@ -64,22 +64,20 @@ public final class StubFileBank implements AutoCloseable {
 
   /** Executes the transfers that the bank has received. */
   public synchronized void nextDay() {
-    books.replaceAll(
-        each -> {
-          if (!each.status.equals("received")) {
-            return each;
-          }
-          return each.iban.equals("closed") ? each.with("rejected", "AC04") : each.with("paid", "");
-        });
+    books.replaceAll(each -> {
+      if (!each.status.equals("received")) {
+        return each;
+      }
+      return each.iban.equals("closed") ? each.with("rejected", "AC04") : each.with("paid", "");
+    });
   }
 
   /** Takes back the payments to an account. */
   public synchronized void returnPayments(String iban) {
-    books.replaceAll(
-        each ->
-            each.iban.equals(iban) && each.status.equals("paid")
-                ? each.with("returned", "AC06")
-                : each);
+    books.replaceAll(each ->
+        each.iban.equals(iban) && each.status.equals("paid")
+            ? each.with("returned", "AC06")
+            : each);
   }
 
   /** Takes back only a part of every payment. */

@@ -300,14 +300,13 @@ final class ReportLines implements SettlementFile {
   private FenceException unmappedStatuses() {
     String counts =
         unmapped.entrySet().stream()
-            .map(
-                each ->
-                    String.format(
-                        Locale.ROOT,
-                        "\"%s\" (%,d %s)",
-                        each.getKey(),
-                        each.getValue(),
-                        each.getValue() == 1 ? "line" : "lines"))
+            .map(each ->
+                String.format(
+                    Locale.ROOT,
+                    "\"%s\" (%,d %s)",
+                    each.getKey(),
+                    each.getValue(),
+                    each.getValue() == 1 ? "line" : "lines"))
             .collect(joining(", ", "", unmapped.size() > MAX_UNMAPPED ? ", and perhaps more" : ""));
     return new FenceException(
         Problem.INVALID_REQUEST,

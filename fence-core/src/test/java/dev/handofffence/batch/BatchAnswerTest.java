@@ -139,11 +139,10 @@ class BatchAnswerTest extends BatchFixture {
 
   @Test
   void answerThatThrows_leavesOnlyItsMemberUnknown() {
-    runWith(
-        ibans -> {
-          var answers = payouts.upload(ibans);
-          return job -> answers.apply(job.payload() == 3 ? null : job);
-        });
+    runWith(ibans -> {
+      var answers = payouts.upload(ibans);
+      return job -> answers.apply(job.payload() == 3 ? null : job);
+    });
 
     assertThat(payouts.audit()).isEqualTo(Map.of(PAID, 4L, "SUSPENDED/UNKNOWN", 1L));
     assertThat(historyOf("3")).contains("NullPointerException");
@@ -151,22 +150,20 @@ class BatchAnswerTest extends BatchFixture {
 
   @Test
   void callThatReturnsNull_leavesAllUnknown() {
-    runWith(
-        ibans -> {
-          var _ = payouts.upload(ibans);
-          return null;
-        });
+    runWith(ibans -> {
+      var _ = payouts.upload(ibans);
+      return null;
+    });
 
     assertThat(payouts.audit()).isEqualTo(Map.of("SUSPENDED/UNKNOWN", 5L));
   }
 
   @Test
   void error_leavesAllUnknown() {
-    runWith(
-        ibans -> {
-          var _ = payouts.upload(ibans);
-          throw new NoClassDefFoundError("Parser");
-        });
+    runWith(ibans -> {
+      var _ = payouts.upload(ibans);
+      throw new NoClassDefFoundError("Parser");
+    });
 
     assertThat(payouts.audit()).isEqualTo(Map.of("SUSPENDED/UNKNOWN", 5L));
     assertThat(store.database.queryValue("SELECT count(*) FROM durable.attempt_error"))
@@ -175,29 +172,27 @@ class BatchAnswerTest extends BatchFixture {
 
   @Test
   void repeatedUpload_isRefused_andItsRejectionIsNotBelieved() {
-    runWith(
-        ibans -> {
-          var _ = payouts.upload(ibans);
-          try {
-            return payouts.upload(ibans);
-          } catch (Exception e) {
-            return job -> Outcome.rejected("duplicate_file");
-          }
-        });
+    runWith(ibans -> {
+      var _ = payouts.upload(ibans);
+      try {
+        return payouts.upload(ibans);
+      } catch (Exception e) {
+        return job -> Outcome.rejected("duplicate_file");
+      }
+    });
 
     assertThat(payouts.audit()).isEqualTo(Map.of("SUSPENDED/UNKNOWN", 5L));
   }
 
   @Test
   void callThatLeavesAMemberOut_canSaySo() {
-    runWith(
-        ibans -> {
-          var valid = new HashMap<>(ibans);
-          valid.values().remove("IBAN3");
-          var answers = payouts.upload(valid);
-          return job ->
-              valid.containsKey(job) ? answers.apply(job) : WorkExit.failedWithoutEffect("iban");
-        });
+    runWith(ibans -> {
+      var valid = new HashMap<>(ibans);
+      valid.values().remove("IBAN3");
+      var answers = payouts.upload(valid);
+      return job ->
+          valid.containsKey(job) ? answers.apply(job) : WorkExit.failedWithoutEffect("iban");
+    });
 
     assertThat(payouts.audit()).isEqualTo(Map.of(PAID, 4L, "FAILED/NO", 1L));
   }

@@ -77,11 +77,10 @@ class BatchGroupingTest extends BatchFixture {
     ThreadLocal<String> tenant = new ThreadLocal<>();
     WorkQueue bound =
         WorkQueue.builder(DSL.using(store.runtime(), SQLDialect.POSTGRES))
-            .scopeBinder(
-                scope -> {
-                  tenant.set(scope);
-                  return tenant::remove;
-                })
+            .scopeBinder(scope -> {
+              tenant.set(scope);
+              return tenant::remove;
+            })
             .build();
     List<String> files = new CopyOnWriteArrayList<>();
 

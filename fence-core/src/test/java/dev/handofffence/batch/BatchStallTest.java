@@ -216,11 +216,10 @@ class BatchStallTest extends BatchFixture {
     AtomicBoolean isAsked = new AtomicBoolean();
 
     worker(payouts.definition())
-        .threadPool(
-            task -> {
-              isAsked.set(true);
-              throw new RejectedExecutionException();
-            })
+        .threadPool(task -> {
+          isAsked.set(true);
+          throw new RejectedExecutionException();
+        })
         .runOnce(5, TIMEOUT);
 
     assertThat(isAsked).isTrue();

@@ -130,11 +130,10 @@ class AddedFieldTest {
         .register(
             WorkDefinition.of(contract)
                 .alwaysAuthorized()
-                .send(
-                    job -> {
-                      charged.add(amount.applyAsLong(job.payload()));
-                      return Outcome.applied(null);
-                    })
+                .send(job -> {
+                  charged.add(amount.applyAsLong(job.payload()));
+                  return Outcome.applied(null);
+                })
                 .onCompletion((tx, job) -> booked.add(amount.applyAsLong(job.payload()))))
         .runOnce(10, Duration.ofMinutes(5));
   }

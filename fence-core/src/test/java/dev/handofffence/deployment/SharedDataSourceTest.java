@@ -62,17 +62,15 @@ class SharedDataSourceTest {
     WorkQueue queue =
         WorkQueue.builder(aware, DSL.using(aware, SQLDialect.POSTGRES)::transactionResult).build();
     new TransactionTemplate(new DataSourceTransactionManager(target))
-        .executeWithoutResult(
-            status -> {
-              queue
-                  .in(DSL.using(aware, SQLDialect.POSTGRES).configuration())
-                  .enqueue(request("k", "one"));
-              assertRejected(Problem.TRANSACTION_REQUIRED, () -> queue.find(SEND, "k"));
-              assertRejected(
-                  Problem.TRANSACTION_REQUIRED,
-                  () -> queue.enqueueAndCommit(request("other", "one")));
-              status.setRollbackOnly();
-            });
+        .executeWithoutResult(status -> {
+          queue
+              .in(DSL.using(aware, SQLDialect.POSTGRES).configuration())
+              .enqueue(request("k", "one"));
+          assertRejected(Problem.TRANSACTION_REQUIRED, () -> queue.find(SEND, "k"));
+          assertRejected(
+              Problem.TRANSACTION_REQUIRED, () -> queue.enqueueAndCommit(request("other", "one")));
+          status.setRollbackOnly();
+        });
     assertThat(queue.find(SEND, "k")).isEmpty();
   }
 

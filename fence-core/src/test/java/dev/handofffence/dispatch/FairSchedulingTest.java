@@ -205,10 +205,9 @@ class FairSchedulingTest {
     enqueue(contract, QUIET_SCOPE, 10);
     List<UUID> urgent =
         IntStream.range(0, 10)
-            .mapToObj(
-                n ->
-                    store.enqueue(
-                        QUIET_SCOPE, contract, r -> r.priority(9).retryPolicy(Store.LONG_BACKOFF)))
+            .mapToObj(n ->
+                store.enqueue(
+                    QUIET_SCOPE, contract, r -> r.priority(9).retryPolicy(Store.LONG_BACKOFF)))
             .toList();
 
     newWorker(4, contract).runOnce(10, Duration.ofMinutes(5));

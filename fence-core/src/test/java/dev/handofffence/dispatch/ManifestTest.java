@@ -273,11 +273,10 @@ class ManifestTest {
     Body<String, String> charge =
         work ->
             work.handOff(tx -> true)
-                .thenSend(
-                    key -> {
-                      charges.add(work.payload());
-                      return Outcome.applied("paid");
-                    });
+                .thenSend(key -> {
+                  charges.add(work.payload());
+                  return Outcome.applied("paid");
+                });
     return store.builder().register(Application.definition(version, charge)).schedule(schedules);
   }
 

@@ -57,22 +57,22 @@ class DiagnosticsPageTest {
 
   private static String page() {
     return """
-        # Diagnostics
+    # Diagnostics
 
-        Each error has a stable code, a likely cause and a fix. This page is generated from `dev.handofffence.Problem`.
+    Each error has a stable code, a likely cause and a fix. This page is generated from `dev.handofffence.Problem`.
 
-        """
+    """
         + Arrays.stream(Problem.values()).map(DiagnosticsPageTest::entry).collect(joining("\n"));
   }
 
   private static String entry(Problem problem) {
     return """
-        ## %s
+    ## %s
 
-        **%s** %s
+    **%s** %s
 
-        Fix: %s
-        """
+    Fix: %s
+    """
         .formatted(problem.code(), problem.message(), problem.cause(), problem.fix())
         .replaceAll("(?m)(?:^|\\G)(?=.{161})(.{1,150}) ", "$1\n"); // wrap long lines
   }

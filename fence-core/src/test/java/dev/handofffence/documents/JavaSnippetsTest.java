@@ -39,13 +39,12 @@ class JavaSnippetsTest {
       List<String> asStatements =
           asMembers.isEmpty() ? asMembers : compile(fragment, "//STATEMENTS");
       assertThat(asStatements)
-          .as(
-              () ->
-                  page
-                      + ": does not compile as class members: "
-                      + asMembers
-                      + ", or as statements:\n"
-                      + fragment)
+          .as(() ->
+              page
+                  + ": does not compile as class members: "
+                  + asMembers
+                  + ", or as statements:\n"
+                  + fragment)
           .isEmpty();
     }
   }

@@ -31,11 +31,10 @@ class NamedTestsTest {
   void everyCitedTest_exists() {
     List<String> missing =
         Page.all().stream()
-            .flatMap(
-                page ->
-                    citations(page).stream()
-                        .filter(test -> !exists(test))
-                        .map(test -> page + ": " + test.group()))
+            .flatMap(page ->
+                citations(page).stream()
+                    .filter(test -> !exists(test))
+                    .map(test -> page + ": " + test.group()))
             .toList();
 
     assertThat(missing).isEmpty();
@@ -57,11 +56,10 @@ class NamedTestsTest {
           .results()
           .map(tag -> tag.group(1))
           .filter(excluded::contains)
-          .forEach(
-              tag ->
-                  assertThat(guarantees.text().lines())
-                      .as("a line that names the profile for %s", test.group())
-                      .anyMatch(line -> line.contains(test.group()) && line.contains("-P" + tag)));
+          .forEach(tag ->
+              assertThat(guarantees.text().lines())
+                  .as("a line that names the profile for %s", test.group())
+                  .anyMatch(line -> line.contains(test.group()) && line.contains("-P" + tag)));
     }
   }
 

@@ -35,11 +35,10 @@ class PowerShellTest {
   void everyCommand_worksInPowerShell() {
     assertThat(
             Page.all().stream()
-                .flatMap(
-                    page ->
-                        page.commands("", "sh").stream()
-                            .flatMap(command -> problems(command).stream())
-                            .map(problem -> page + ": " + problem)))
+                .flatMap(page ->
+                    page.commands("", "sh").stream()
+                        .flatMap(command -> problems(command).stream())
+                        .map(problem -> page + ": " + problem)))
         .isEmpty();
   }
 

@@ -112,13 +112,11 @@ class DuplicateRaceTest {
       enqueue(first, request("k5", "five"));
       int backend = first.backend();
       CompletableFuture<List<EnqueueResult>> batch =
-          Background.supply(
-              () ->
-                  fixture
-                      .queue()
-                      .enqueueAllAndCommit(
-                          List.of(
-                              request("k9", "nine"), request("k5", "five"), request("k1", "one"))));
+          Background.supply(() ->
+              fixture
+                  .queue()
+                  .enqueueAllAndCommit(
+                      List.of(request("k9", "nine"), request("k5", "five"), request("k1", "one"))));
       Waits.untilBlockedBy(database, backend);
 
       // While blocked on k5, the batch has locked k1 but not k9.

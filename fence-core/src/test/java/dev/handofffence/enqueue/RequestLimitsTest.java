@@ -71,12 +71,11 @@ class RequestLimitsTest {
           }
         };
 
-    assertThatThrownBy(
-            () ->
-                queue(10)
-                    .enqueueAndCommit(
-                        WorkContract.of("c", broken, SEND.payloadCodec(), ProviderSafety.IDEMPOTENT)
-                            .request("k1", "payload")))
+    assertThatThrownBy(() ->
+            queue(10)
+                .enqueueAndCommit(
+                    WorkContract.of("c", broken, SEND.payloadCodec(), ProviderSafety.IDEMPOTENT)
+                        .request("k1", "payload")))
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("DUR100")
         .hasMessageContaining("the payload codec of c/1 failed")

@@ -54,14 +54,12 @@ class ContradictoryEvidenceTest {
     shop.runLater();
 
     assertThat(orders)
-        .allSatisfy(
-            order -> {
-              assertThat(shop.bank.requests(order)).isOne();
-              assertThat(shop.effect(order)).isEqualTo(Effect.UNKNOWN);
-              assertThat(shop.conflicts(order)).containsExactly(WorkConflict.Kind.REJECTED_EFFECT);
-              assertThat(shop.details(order).reference())
-                  .contains(shop.bank.first(order).reference);
-            });
+        .allSatisfy(order -> {
+          assertThat(shop.bank.requests(order)).isOne();
+          assertThat(shop.effect(order)).isEqualTo(Effect.UNKNOWN);
+          assertThat(shop.conflicts(order)).containsExactly(WorkConflict.Kind.REJECTED_EFFECT);
+          assertThat(shop.details(order).reference()).contains(shop.bank.first(order).reference);
+        });
   }
 
   @ParameterizedTest

@@ -58,9 +58,8 @@ class EqualFactsTest {
     assertThat(List.of("replayed", "topped-up")).map(shop.bank::charges).containsExactly(0L, 1L);
 
     List.of("replayed", "topped-up")
-        .forEach(
-            order ->
-                shop.bank.operations(order).forEach(it -> shop.report(it, Channel.SETTLEMENT)));
+        .forEach(order ->
+            shop.bank.operations(order).forEach(it -> shop.report(it, Channel.SETTLEMENT)));
     assertThat(shop.effect("replayed")).isEqualTo(Effect.UNKNOWN);
     assertThat(shop.effect("topped-up")).isEqualTo(Effect.YES);
   }
@@ -140,9 +139,8 @@ class EqualFactsTest {
   }
 
   private void answerPaid(Bank.Operation payment) {
-    shop.run(
-        job ->
-            job.handOff(tx -> true).thenSend(key -> Outcome.applied("receipt", payment.reference)));
+    shop.run(job ->
+        job.handOff(tx -> true).thenSend(key -> Outcome.applied("receipt", payment.reference)));
   }
 
   private String rows(String order) {

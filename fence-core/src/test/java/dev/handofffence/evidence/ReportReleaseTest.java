@@ -526,9 +526,8 @@ class ReportReleaseTest {
     assertThatThrownBy(() -> release(report))
         .isInstanceOf(FenceException.class)
         .hasMessageStartingWith(problem.code())
-        .satisfies(
-            thrown ->
-                Stream.of(details).forEach(each -> assertThat(thrown).hasMessageContaining(each)));
+        .satisfies(thrown ->
+            Stream.of(details).forEach(each -> assertThat(thrown).hasMessageContaining(each)));
     assertThat(shop.state("unsent")).isEqualTo(SUSPENDED);
   }
 }

@@ -276,11 +276,10 @@ class StatusReportTest {
         .register(
             WorkDefinition.of(contract)
                 .authorize((tx, job) -> true)
-                .send(
-                    job -> {
-                      keys.add(job.providerKey());
-                      return bank.call();
-                    }))
+                .send(job -> {
+                  keys.add(job.providerKey());
+                  return bank.call();
+                }))
         .runOnce(10_000, Duration.ofMinutes(5));
     return keys;
   }

@@ -76,11 +76,10 @@ class BatchFailoverTest extends ReplicatedStore {
       await()
           .atMost(Merchant.TIMEOUT)
           .pollInterval(Duration.ofMillis(500))
-          .until(
-              () -> {
-                sql(standby, Merchant.RECONCILE_NOW);
-                return sql(standby, "SELECT count(*) FROM durable.dispatch").equals("0");
-              });
+          .until(() -> {
+            sql(standby, Merchant.RECONCILE_NOW);
+            return sql(standby, "SELECT count(*) FROM durable.dispatch").equals("0");
+          });
     }
 
     assertThat(payouts.audit()).isEqualTo(Map.of("SUCCEEDED/YES", 20L));

@@ -124,11 +124,10 @@ abstract class ReplicatedStore {
   void awaitAnswers(Answer... answers) {
     await()
         .atMost(Merchant.TIMEOUT)
-        .untilAsserted(
-            () ->
-                assertThat(latest().workers())
-                    .map(FailoverView.WorkerAnswer::answer)
-                    .containsExactly(answers));
+        .untilAsserted(() ->
+            assertThat(latest().workers())
+                .map(FailoverView.WorkerAnswer::answer)
+                .containsExactly(answers));
   }
 
   void assertFailover(Kind kind, boolean lossless) {

@@ -54,11 +54,10 @@ class StorageFailoverTest extends ReplicatedStore {
 
       await()
           .atMost(Merchant.TIMEOUT)
-          .untilAsserted(
-              () -> {
-                assertThat(merchant.states("due")).containsOnly(SUCCEEDED);
-                assertThat(merchant.states("new")).containsOnly(SUCCEEDED);
-              });
+          .untilAsserted(() -> {
+            assertThat(merchant.states("due")).containsOnly(SUCCEEDED);
+            assertThat(merchant.states("new")).containsOnly(SUCCEEDED);
+          });
     }
 
     assertThat(merchant.charges("due")).containsOnly(1);

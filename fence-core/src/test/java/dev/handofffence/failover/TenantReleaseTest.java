@@ -89,11 +89,10 @@ class TenantReleaseTest {
         .register(
             WorkDefinition.of(PAYOUT)
                 .alwaysAuthorized()
-                .send(
-                    job -> {
-                      sent.add(job.payload());
-                      return Outcome.applied("paid", job.payload());
-                    })
+                .send(job -> {
+                  sent.add(job.payload());
+                  return Outcome.applied("paid", job.payload());
+                })
                 .account(accounts))
         .runOnce(10, Merchant.TIMEOUT);
   }

@@ -142,13 +142,11 @@ class TimingChangeAfterRestoreTest {
 
   private static List<Schedule> weekly(Instant start) {
     return Stream.of(MANUAL_RESOLUTION, PROVIDER_KEYED)
-        .map(
-            safety ->
-                Schedule.every(
-                        Duration.ofDays(7),
-                        Merchant.contract(safety).request(safety.name(), "10 EUR"))
-                    .startingAt(start)
-                    .catchUp(Schedule.CatchUp.ALL))
+        .map(safety ->
+            Schedule.every(
+                    Duration.ofDays(7), Merchant.contract(safety).request(safety.name(), "10 EUR"))
+                .startingAt(start)
+                .catchUp(Schedule.CatchUp.ALL))
         .toList();
   }
 }

@@ -163,10 +163,8 @@ class ClusterLimitsTest {
     Map<String, ChildJvm> nodes = new HashMap<>();
     try {
       List.of(start(), start(), start()).forEach(node -> nodes.put(node.next(), node));
-      until(
-          () ->
-              count("count(idle_until) FROM durable.worker") == 3
-                  && !flow.provider("mail").isEmpty());
+      until(() ->
+          count("count(idle_until) FROM durable.worker") == 3 && !flow.provider("mail").isEmpty());
       WorkRows.of(flow.store.database, INVOICE).inScopes("'s' || n % 3").write(3 * RATE);
       awaitEmptyBucket();
       for (int day = 1; day < DAYS; day++) {
@@ -221,10 +219,9 @@ class ClusterLimitsTest {
 
   /** Waits until the rate limit's token bucket is empty and no job is running. */
   private void awaitEmptyBucket() {
-    until(
-        () ->
-            count("count(*) FROM durable.list_providers() WHERE reason = 'rate_limit'") == 1
-                && count("count(lease_owner) FROM durable.dispatch") == 0);
+    until(() ->
+        count("count(*) FROM durable.list_providers() WHERE reason = 'rate_limit'") == 1
+            && count("count(lease_owner) FROM durable.dispatch") == 0);
   }
 
   private ChildJvm start() {

@@ -107,11 +107,10 @@ class ProviderPrefetchTest {
 
       isDown.set(false);
       // A claim that was in flight can still meet the outage, so time has to keep passing.
-      until(
-          () -> {
-            skipWaits();
-            return count("dispatch") == 0;
-          });
+      until(() -> {
+        skipWaits();
+        return count("dispatch") == 0;
+      });
       awaitAllJobs(worker);
     }
   }

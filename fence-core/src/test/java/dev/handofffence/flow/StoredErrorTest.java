@@ -133,11 +133,8 @@ class StoredErrorTest {
         .queue()
         .enqueueAllAndCommit(
             IntStream.range(0, JOBS)
-                .mapToObj(
-                    i ->
-                        contract
-                            .request("order-" + i, customers.get(i))
-                            .delay(Duration.ofMillis(i)))
+                .mapToObj(i ->
+                    contract.request("order-" + i, customers.get(i)).delay(Duration.ofMillis(i)))
                 .toList());
     clock.advance(Duration.ofMillis(JOBS));
   }

@@ -72,9 +72,8 @@ class CallbackViolationTest extends HandoffFixture {
             "GRANT USAGE ON SCHEMA durable TO %1$s; GRANT SELECT ON durable.work, durable.dispatch TO %1$s"
                 .formatted(other.name()));
       }
-      assertThatThrownBy(
-              () ->
-                  callFence((tx, token) -> record(tx, "role") && run(tx, sql + " " + other.name())))
+      assertThatThrownBy(() ->
+              callFence((tx, token) -> record(tx, "role") && run(tx, sql + " " + other.name())))
           .isInstanceOf(HandoffViolationException.class)
           .hasMessageContaining("role");
       assertThat(caller.queryValue("SELECT current_user")).isEqualTo(DurableDatabase.RUNTIME);
@@ -185,14 +184,12 @@ class CallbackViolationTest extends HandoffFixture {
   void callbackThatReplacesASavepointAndThrows_leavesNothingToCommit(String sql) throws Exception {
     IOException thrown = new IOException("denied");
 
-    assertThatThrownBy(
-            () ->
-                callFence(
-                    (tx, token) -> {
-                      record(tx, sql);
-                      run(tx, sql);
-                      throw thrown;
-                    }))
+    assertThatThrownBy(() ->
+            callFence((tx, token) -> {
+              record(tx, sql);
+              run(tx, sql);
+              throw thrown;
+            }))
         .isSameAs(thrown)
         .satisfies(CallbackViolationTest::assertCleanupSuppressed);
     commitAborted();
@@ -213,21 +210,18 @@ class CallbackViolationTest extends HandoffFixture {
   void callbackThatShadowsTheOuterSavepoint_isDetectedWhenTheTokenIsCanceled(String sql) {
     CancellationSource source = new CancellationSource();
 
-    assertThatThrownBy(
-            () ->
-                callFence(
-                    (tx, token) -> {
-                      record(tx, "hidden " + sql);
-                      run(tx, sql);
-                      source.cancel();
-                      return true;
-                    },
-                    source.token()))
+    assertThatThrownBy(() ->
+            callFence(
+                (tx, token) -> {
+                  record(tx, "hidden " + sql);
+                  run(tx, sql);
+                  source.cancel();
+                  return true;
+                },
+                source.token()))
         .isInstanceOf(HandoffCleanupException.class)
-        .satisfies(
-            e ->
-                assertThat(e.getSuppressed())
-                    .hasAtLeastOneElementOfType(CancellationException.class));
+        .satisfies(e ->
+            assertThat(e.getSuppressed()).hasAtLeastOneElementOfType(CancellationException.class));
     assertAborted();
   }
 
@@ -235,16 +229,15 @@ class CallbackViolationTest extends HandoffFixture {
   void callbackThatShadowsTheOuterSavepointAndThrowsCancellation_leavesNothingToCommit()
       throws Exception {
     try (CancellationSource source = new CancellationSource()) {
-      assertThatThrownBy(
-              () ->
-                  callFence(
-                      (tx, token) -> {
-                        record(tx, "shadowed");
-                        run(tx, "SAVEPOINT durable_op");
-                        source.cancel();
-                        throw new IOException("canceled");
-                      },
-                      source.token()))
+      assertThatThrownBy(() ->
+              callFence(
+                  (tx, token) -> {
+                    record(tx, "shadowed");
+                    run(tx, "SAVEPOINT durable_op");
+                    source.cancel();
+                    throw new IOException("canceled");
+                  },
+                  source.token()))
           .isInstanceOf(HandoffCleanupException.class);
     }
     commitAborted();
@@ -271,17 +264,15 @@ class CallbackViolationTest extends HandoffFixture {
             .set(SQLDialect.POSTGRES)
             .set(new DefaultConnectionProvider(caller.connection()));
     try (CallerSession other = CallerSession.open(database)) {
-      assertThatThrownBy(
-              () ->
-                  work.run(
-                      fence ->
-                          fence.execute(
-                              configuration,
-                              (c, token) -> {
-                                c.set(new DefaultConnectionProvider(other.connection()));
-                                return ApplicationSchema.record(c, "exchanged");
-                              },
-                              CancellationToken.none())))
+      assertThatThrownBy(() ->
+              work.run(fence ->
+                  fence.execute(
+                      configuration,
+                      (c, token) -> {
+                        c.set(new DefaultConnectionProvider(other.connection()));
+                        return ApplicationSchema.record(c, "exchanged");
+                      },
+                      CancellationToken.none())))
           .isInstanceOf(HandoffCleanupException.class)
           .hasMessageContaining("replaced the connection");
     }
@@ -298,17 +289,15 @@ class CallbackViolationTest extends HandoffFixture {
     Configuration configuration =
         DSL.using(caller.connection(), SQLDialect.POSTGRES).configuration();
 
-    assertThatThrownBy(
-            () ->
-                work.run(
-                    fence ->
-                        fence.execute(
-                            configuration,
-                            (c, token) -> {
-                              c.dsl().transaction(inner -> inner.dsl().execute("SELECT 1"));
-                              return returnValue;
-                            },
-                            CancellationToken.none())))
+    assertThatThrownBy(() ->
+            work.run(fence ->
+                fence.execute(
+                    configuration,
+                    (c, token) -> {
+                      c.dsl().transaction(inner -> inner.dsl().execute("SELECT 1"));
+                      return returnValue;
+                    },
+                    CancellationToken.none())))
         .isInstanceOf(HandoffCleanupException.class)
         .hasMessageContaining("dsl.transaction(...)");
   }
@@ -318,17 +307,15 @@ class CallbackViolationTest extends HandoffFixture {
     Configuration configuration =
         DSL.using(caller.connection(), SQLDialect.POSTGRES).configuration();
 
-    assertThatThrownBy(
-            () ->
-                work.run(
-                    fence ->
-                        fence.execute(
-                            configuration,
-                            (c, token) -> {
-                              c.dsl().transaction(inner -> inner.dsl().execute("SELECT 1"));
-                              throw new IOException("after the commit");
-                            },
-                            CancellationToken.none())))
+    assertThatThrownBy(() ->
+            work.run(fence ->
+                fence.execute(
+                    configuration,
+                    (c, token) -> {
+                      c.dsl().transaction(inner -> inner.dsl().execute("SELECT 1"));
+                      throw new IOException("after the commit");
+                    },
+                    CancellationToken.none())))
         .isInstanceOf(IOException.class)
         .satisfies(
             e -> assertThat(e.getSuppressed()[0]).hasMessageContaining("dsl.transaction(...)"));
@@ -338,27 +325,22 @@ class CallbackViolationTest extends HandoffFixture {
   void callbackThatCommitsAndThrows_rethrowsWithSuppressedCleanupFailure() throws Exception {
     IOException thrown = new IOException("after commit");
 
-    assertThatThrownBy(
-            () ->
-                callFence(
-                    (tx, token) -> {
-                      tx.commit();
-                      throw thrown;
-                    }))
+    assertThatThrownBy(() ->
+            callFence((tx, token) -> {
+              tx.commit();
+              throw thrown;
+            }))
         .isSameAs(thrown)
         .satisfies(CallbackViolationTest::assertCleanupSuppressed);
   }
 
   @Test
   void callbackThatCommitsAndForgesTheSavepoints_isNotReportedAsRolledBack() {
-    assertThatThrownBy(
-            () ->
-                callFence(
-                    (tx, token) -> {
-                      caller.execute(
-                          "COMMIT AND CHAIN; SAVEPOINT durable_op; SAVEPOINT durable_cb");
-                      throw new IOException("after commit");
-                    }))
+    assertThatThrownBy(() ->
+            callFence((tx, token) -> {
+              caller.execute("COMMIT AND CHAIN; SAVEPOINT durable_op; SAVEPOINT durable_cb");
+              throw new IOException("after commit");
+            }))
         .satisfies(CallbackViolationTest::assertCleanupSuppressed);
   }
 

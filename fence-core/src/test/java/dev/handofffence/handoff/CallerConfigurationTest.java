@@ -107,14 +107,13 @@ class CallerConfigurationTest extends HandoffFixture {
       assertPrepared(
           "spring",
           () ->
-              spring.execute(
-                  status -> {
-                    try {
-                      return callFence(dsl.configuration(), "spring");
-                    } catch (Exception e) {
-                      throw new IllegalStateException(e);
-                    }
-                  }));
+              spring.execute(status -> {
+                try {
+                  return callFence(dsl.configuration(), "spring");
+                } catch (Exception e) {
+                  throw new IllegalStateException(e);
+                }
+              }));
     }
   }
 
@@ -234,12 +233,10 @@ class CallerConfigurationTest extends HandoffFixture {
   }
 
   private HandoffResult callFence(Configuration transaction, String operation) throws Exception {
-    return work.run(
-        fence ->
-            fence
-                .execute(
-                    transaction, (tx, token) -> insert(tx, operation), CancellationToken.none())
-                .orElseThrow());
+    return work.run(fence ->
+        fence
+            .execute(transaction, (tx, token) -> insert(tx, operation), CancellationToken.none())
+            .orElseThrow());
   }
 
   private static boolean insert(Configuration transaction, String operation) {

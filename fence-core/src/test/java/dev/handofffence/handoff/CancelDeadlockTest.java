@@ -68,14 +68,13 @@ class CancelDeadlockTest {
       Set<String> lockWaits = new HashSet<>();
       Awaitility.await()
           .atMost(Duration.ofMinutes(5))
-          .until(
-              () -> {
-                lockWaits.add(
-                    database.queryValue(
-                        "SELECT coalesce(max(waitstart)::text, '') FROM pg_locks WHERE pid = "
-                            + backend));
-                return lockWaits.size() > 3 || cancel.isDone();
-              });
+          .until(() -> {
+            lockWaits.add(
+                database.queryValue(
+                    "SELECT coalesce(max(waitstart)::text, '') FROM pg_locks WHERE pid = "
+                        + backend));
+            return lockWaits.size() > 3 || cancel.isDone();
+          });
       // Cancel the handoff's blocked statement, as its lock timeout eventually would.
       database.execute(
           "SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE %d = ANY (pg_blocking_pids(pid))"

@@ -131,11 +131,10 @@ class CancellationPointsTest extends HandoffFixture {
       source.cancel();
       assertThatThrownBy(call::result)
           .isExactlyInstanceOf(CancellationException.class)
-          .satisfies(
-              e ->
-                  assertThat(e.getSuppressed()[0])
-                      .isInstanceOfSatisfying(
-                          SQLException.class, s -> assertThat(s.getSQLState()).isEqualTo("57014")));
+          .satisfies(e ->
+              assertThat(e.getSuppressed()[0])
+                  .isInstanceOfSatisfying(
+                      SQLException.class, s -> assertThat(s.getSQLState()).isEqualTo("57014")));
     }
     assertOnlyMarkerCommits("blocked");
   }
@@ -150,12 +149,11 @@ class CancellationPointsTest extends HandoffFixture {
     AtomicBoolean hasReturned = new AtomicBoolean();
     Connection intercepted =
         intercepting(caller.connection(), "isClosed", () -> cancelIf(hasReturned.get()));
-    assertCanceled(
-        () ->
-            work.handOff(
-                intercepted,
-                (tx, t) -> record(tx, "undecided") && !hasReturned.getAndSet(true),
-                source.token()));
+    assertCanceled(() ->
+        work.handOff(
+            intercepted,
+            (tx, t) -> record(tx, "undecided") && !hasReturned.getAndSet(true),
+            source.token()));
     assertOnlyMarkerCommits("undecided");
   }
 

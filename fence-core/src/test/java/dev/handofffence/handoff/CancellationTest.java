@@ -153,12 +153,11 @@ class CancellationTest extends HandoffFixture {
     Thread.currentThread().interrupt();
     try {
       boolean prepared =
-          work.run(
-                  fence ->
-                      fence.execute(
-                          intercepted,
-                          (tx, t) -> Thread.currentThread().isInterrupted(),
-                          CancellationToken.none()))
+          work.run(fence ->
+                  fence.execute(
+                      intercepted,
+                      (tx, t) -> Thread.currentThread().isInterrupted(),
+                      CancellationToken.none()))
               .orElseThrow()
               .handoffPrepared();
       assertThat(prepared).isTrue();

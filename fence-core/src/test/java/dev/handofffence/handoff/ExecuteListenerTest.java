@@ -42,23 +42,20 @@ class ExecuteListenerTest extends HandoffFixture {
     List<Object> data = new ArrayList<>();
     Configuration jooq =
         withListener(
-            ExecuteListener.onExecuteEnd(
-                context -> {
-                  sql.add(context.sql());
-                  backends.add(backend(context));
-                  binds.addAll(Objects.requireNonNull(context.query()).getBindValues());
-                  data.add(context.configuration().data("trace"));
-                }));
+            ExecuteListener.onExecuteEnd(context -> {
+              sql.add(context.sql());
+              backends.add(backend(context));
+              binds.addAll(Objects.requireNonNull(context.query()).getBindValues());
+              data.add(context.configuration().data("trace"));
+            }));
     jooq.data("trace", "t-1");
 
     jooq.dsl()
-        .transaction(
-            cfg ->
-                execute(
-                        cfg,
-                        (tx, token) ->
-                            tx.dsl().execute("INSERT INTO app.ledger VALUES ('seen')") == 1)
-                    .orElseThrow());
+        .transaction(cfg ->
+            execute(
+                    cfg,
+                    (tx, token) -> tx.dsl().execute("INSERT INTO app.ledger VALUES ('seen')") == 1)
+                .orElseThrow());
 
     assertThat(sql)
         .satisfiesExactly(
@@ -82,11 +79,10 @@ class ExecuteListenerTest extends HandoffFixture {
     List<String> states = new ArrayList<>();
     Configuration jooq =
         withListener(
-            ExecuteListener.onException(
-                context -> {
-                  states.add(Objects.requireNonNull(context.sqlException()).getSQLState());
-                  context.exception(new IllegalStateException("translated"));
-                }));
+            ExecuteListener.onException(context -> {
+              states.add(Objects.requireNonNull(context.sqlException()).getSQLState());
+              context.exception(new IllegalStateException("translated"));
+            }));
 
     var result =
         execute(
@@ -144,12 +140,9 @@ class ExecuteListenerTest extends HandoffFixture {
     try (CompetingTransaction competitor = CompetingTransaction.open(database)) {
       competitor.hold(work, List.of(Row.WORK));
       var waiting =
-          Background.start(
-              () ->
-                  catchThrowable(
-                      () ->
-                          work.run(
-                              fence -> fence.execute(jooq, (tx, token) -> true, source.token()))));
+          Background.start(() ->
+              catchThrowable(() ->
+                  work.run(fence -> fence.execute(jooq, (tx, token) -> true, source.token()))));
       competitor.awaitBlocked(backend);
       source.cancel();
       assertThat(waiting.result()).isInstanceOf(CancellationException.class);

@@ -33,16 +33,15 @@ class HandoffCallTest extends HandoffFixture {
     CancellationToken token = new CancellationSource().token();
     List<Object> arguments = new ArrayList<>();
 
-    work.run(
-        fence ->
-            fence.execute(
-                transaction,
-                (configuration, cancellation) -> {
-                  arguments.add(configuration);
-                  arguments.add(cancellation);
-                  return true;
-                },
-                token));
+    work.run(fence ->
+        fence.execute(
+            transaction,
+            (configuration, cancellation) -> {
+              arguments.add(configuration);
+              arguments.add(cancellation);
+              return true;
+            },
+            token));
 
     assertThat(arguments).hasSize(2);
     assertThat(arguments.get(0)).isSameAs(transaction);
@@ -70,22 +69,21 @@ class HandoffCallTest extends HandoffFixture {
   @Test
   void secondSequentialCall_isDeniedByTheLedger() throws Exception {
     application.authorize("twice");
-    work.run(
-        fence -> {
-          List<Boolean> prepared = new ArrayList<>();
-          for (int call = 0; call < 3; call++) {
-            prepared.add(
-                fence
-                    .execute(
-                        caller.connection(),
-                        (tx, token) -> authorizeAndRecord(tx, "twice"),
-                        CancellationToken.none())
-                    .orElseThrow()
-                    .handoffPrepared());
-          }
-          assertThat(prepared).containsExactly(true, false, false);
-          return prepared;
-        });
+    work.run(fence -> {
+      List<Boolean> prepared = new ArrayList<>();
+      for (int call = 0; call < 3; call++) {
+        prepared.add(
+            fence
+                .execute(
+                    caller.connection(),
+                    (tx, token) -> authorizeAndRecord(tx, "twice"),
+                    CancellationToken.none())
+                .orElseThrow()
+                .handoffPrepared());
+      }
+      assertThat(prepared).containsExactly(true, false, false);
+      return prepared;
+    });
     caller.commit();
     assertThat(application.isRecorded("twice")).isTrue();
   }
@@ -93,22 +91,20 @@ class HandoffCallTest extends HandoffFixture {
   @Test
   void reentrantCall_throwsAndLeavesTheFenceUsable() throws Exception {
     AtomicInteger callbacks = new AtomicInteger();
-    work.run(
-        fence -> {
-          assertThatThrownBy(
-                  () ->
-                      fence.execute(
-                          caller.connection(),
-                          (tx, token) -> {
-                            callbacks.incrementAndGet();
-                            fence.execute(tx, (inner, t) -> callbacks.incrementAndGet() > 0, token);
-                            return true;
-                          },
-                          CancellationToken.none()))
-              .isInstanceOf(IllegalStateException.class);
-          assertThat(callbacks).hasValue(1);
-          return assertStillWorks(fence);
-        });
+    work.run(fence -> {
+      assertThatThrownBy(() ->
+              fence.execute(
+                  caller.connection(),
+                  (tx, token) -> {
+                    callbacks.incrementAndGet();
+                    fence.execute(tx, (inner, t) -> callbacks.incrementAndGet() > 0, token);
+                    return true;
+                  },
+                  CancellationToken.none()))
+          .isInstanceOf(IllegalStateException.class);
+      assertThat(callbacks).hasValue(1);
+      return assertStillWorks(fence);
+    });
   }
 
   @Test
@@ -118,36 +114,33 @@ class HandoffCallTest extends HandoffFixture {
     AtomicInteger callbacks = new AtomicInteger();
     ExecutorService helper = Executors.newSingleThreadExecutor();
     try {
-      work.run(
-          fence -> {
-            Future<Boolean> first =
-                helper.submit(
-                    () ->
-                        fence
-                            .execute(
-                                caller.connection(),
-                                (tx, token) -> {
-                                  callbacks.incrementAndGet();
-                                  inCallback.countDown();
-                                  resume.await();
-                                  return true;
-                                },
-                                CancellationToken.none())
-                            .orElseThrow()
-                            .handoffPrepared());
-            inCallback.await();
-            assertThatThrownBy(
-                    () ->
-                        fence.execute(
-                            caller.connection(),
-                            (tx, token) -> callbacks.incrementAndGet() > 0,
-                            CancellationToken.none()))
-                .isInstanceOf(IllegalStateException.class);
-            resume.countDown();
-            assertThat(first.get()).isTrue();
-            assertThat(callbacks).hasValue(1);
-            return assertStillWorks(fence);
-          });
+      work.run(fence -> {
+        Future<Boolean> first =
+            helper.submit(() ->
+                fence
+                    .execute(
+                        caller.connection(),
+                        (tx, token) -> {
+                          callbacks.incrementAndGet();
+                          inCallback.countDown();
+                          resume.await();
+                          return true;
+                        },
+                        CancellationToken.none())
+                    .orElseThrow()
+                    .handoffPrepared());
+        inCallback.await();
+        assertThatThrownBy(() ->
+                fence.execute(
+                    caller.connection(),
+                    (tx, token) -> callbacks.incrementAndGet() > 0,
+                    CancellationToken.none()))
+            .isInstanceOf(IllegalStateException.class);
+        resume.countDown();
+        assertThat(first.get()).isTrue();
+        assertThat(callbacks).hasValue(1);
+        return assertStillWorks(fence);
+      });
     } finally {
       helper.shutdownNow();
     }
@@ -155,20 +148,19 @@ class HandoffCallTest extends HandoffFixture {
 
   @Test
   void nullArgument_isRefusedAndTheTransactionStaysUsable() throws Exception {
-    work.run(
-        fence -> {
-          ConnectionHandoffCallback<RuntimeException> callback = (tx, token) -> true;
-          CancellationToken none = CancellationToken.none();
-          Configuration configuration =
-              DSL.using(caller.connection(), SQLDialect.POSTGRES).configuration();
-          assertThatThrownBy(() -> fence.execute((Configuration) null, (c, t) -> true, none))
-              .isInstanceOf(NullPointerException.class);
-          assertThatThrownBy(() -> fence.execute(configuration, null, none))
-              .isInstanceOf(NullPointerException.class);
-          assertThatThrownBy(() -> fence.execute(caller.connection(), callback, null))
-              .isInstanceOf(NullPointerException.class);
-          return assertStillWorks(fence);
-        });
+    work.run(fence -> {
+      ConnectionHandoffCallback<RuntimeException> callback = (tx, token) -> true;
+      CancellationToken none = CancellationToken.none();
+      Configuration configuration =
+          DSL.using(caller.connection(), SQLDialect.POSTGRES).configuration();
+      assertThatThrownBy(() -> fence.execute((Configuration) null, (c, t) -> true, none))
+          .isInstanceOf(NullPointerException.class);
+      assertThatThrownBy(() -> fence.execute(configuration, null, none))
+          .isInstanceOf(NullPointerException.class);
+      assertThatThrownBy(() -> fence.execute(caller.connection(), callback, null))
+          .isInstanceOf(NullPointerException.class);
+      return assertStillWorks(fence);
+    });
   }
 
   private Object assertStillWorks(HandoffFence fence) {

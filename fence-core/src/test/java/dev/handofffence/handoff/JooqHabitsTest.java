@@ -87,10 +87,9 @@ class JooqHabitsTest extends SpecificationFixture {
           throw new ArithmeticException();
         };
 
-    db().transaction(
-            outer ->
-                assertThatThrownBy(() -> outer.dsl().transaction(failing))
-                    .isInstanceOf(ArithmeticException.class));
+    db().transaction(outer ->
+        assertThatThrownBy(() -> outer.dsl().transaction(failing))
+            .isInstanceOf(ArithmeticException.class));
 
     assertThatThrownBy(() -> work.fence().requireCommitted(results.get(0)))
         .isInstanceOf(HandoffNotCommittedException.class);
@@ -130,9 +129,8 @@ class JooqHabitsTest extends SpecificationFixture {
         };
 
     var result =
-        db().transactionResult(
-                tx ->
-                    tx.dsl().batchedResult(batch -> work.fence().execute(batch, callback, none())));
+        db().transactionResult(tx ->
+            tx.dsl().batchedResult(batch -> work.fence().execute(batch, callback, none())));
 
     assertThat(isPrepared(result)).isTrue();
     assertThat(payouts()).isOne();
@@ -165,11 +163,10 @@ class JooqHabitsTest extends SpecificationFixture {
     caller.execute(before);
 
     var result =
-        execute(
-            (tx, token) -> {
-              tx.dsl().execute(command + " search_path = app");
-              return record(tx) && answer;
-            });
+        execute((tx, token) -> {
+          tx.dsl().execute(command + " search_path = app");
+          return record(tx) && answer;
+        });
 
     assertThat(isPrepared(result)).isEqualTo(answer);
     assertCommitStores(answer ? 1 : 0);

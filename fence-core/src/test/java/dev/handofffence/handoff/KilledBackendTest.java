@@ -67,14 +67,12 @@ class KilledBackendTest extends HandoffFixture {
   /** The callback runs no SQL after the kill, so the fence is the first to see the failure. */
   @Test
   void killedDuringTheCallback_throwsCleanupException() {
-    assertThatThrownBy(
-            () ->
-                callFence(
-                    (tx, token) -> {
-                      record(tx, "killed");
-                      kill();
-                      return true;
-                    }))
+    assertThatThrownBy(() ->
+            callFence((tx, token) -> {
+              record(tx, "killed");
+              kill();
+              return true;
+            }))
         .isExactlyInstanceOf(HandoffCleanupException.class)
         .hasCauseInstanceOf(SQLException.class);
   }
@@ -82,13 +80,11 @@ class KilledBackendTest extends HandoffFixture {
   @Test
   void killedDuringCallbackSql_rethrowsTheCallbackException() {
     Throwable thrown =
-        catchThrowable(
-            () ->
-                callFence(
-                    (tx, token) -> {
-                      kill();
-                      return record(tx, "killed");
-                    }));
+        catchThrowable(() ->
+            callFence((tx, token) -> {
+              kill();
+              return record(tx, "killed");
+            }));
     assertThat(thrown).isInstanceOf(SQLException.class);
     assertThat(thrown.getSuppressed()[0]).isInstanceOf(HandoffCleanupException.class);
   }
@@ -96,13 +92,11 @@ class KilledBackendTest extends HandoffFixture {
   @Test
   void killedBeforeTheCallbackThrows_rethrowsWithSuppressedCleanupFailure() {
     IOException callbackFailure = new IOException("gave up");
-    assertThatThrownBy(
-            () ->
-                callFence(
-                    (tx, token) -> {
-                      kill();
-                      throw callbackFailure;
-                    }))
+    assertThatThrownBy(() ->
+            callFence((tx, token) -> {
+              kill();
+              throw callbackFailure;
+            }))
         .isSameAs(callbackFailure)
         .satisfies(
             e -> assertThat(e.getSuppressed()[0]).isInstanceOf(HandoffCleanupException.class));

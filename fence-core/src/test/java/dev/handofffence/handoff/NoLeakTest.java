@@ -104,11 +104,10 @@ class NoLeakTest extends HandoffFixture {
     CLEANUP_AFTER_EXCEPTION_FAILS(IOException.class) {
       @Override
       void call(NoLeakTest test) throws Exception {
-        test.callFence(
-            (tx, token) -> {
-              execute(tx, "COMMIT");
-              throw new IOException("thrown by the callback");
-            });
+        test.callFence((tx, token) -> {
+          execute(tx, "COMMIT");
+          throw new IOException("thrown by the callback");
+        });
       }
     },
     TOKEN_IS_CANCELED(CancellationException.class) {

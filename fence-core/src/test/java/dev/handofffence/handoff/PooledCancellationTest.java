@@ -92,10 +92,9 @@ class PooledCancellationTest extends HandoffFixture {
       Connection connection = DataSourceUtils.getConnection(source);
       DSLContext db = DSL.using(connection, SQLDialect.POSTGRES);
       db.execute("SET LOCAL lock_timeout = '1min'");
-      return catchThrowable(
-          () ->
-              fence.execute(
-                  connection, (tx, token) -> db.fetch(LOCK).isNotEmpty(), cancellation.token()));
+      return catchThrowable(() ->
+          fence.execute(
+              connection, (tx, token) -> db.fetch(LOCK).isNotEmpty(), cancellation.token()));
     } finally {
       manager.rollback(transaction);
     }

@@ -59,13 +59,11 @@ class RestrictedRoleTest extends HandoffFixture {
 
   @Test
   void callback_cannotWriteIntoAnotherScope() {
-    assertThatThrownBy(
-            () ->
-                callFence(
-                    (tx, token) ->
-                        run(
-                            "INSERT INTO durable.dispatch (scope_key, work_id, contract_key,"
-                                + " due_at) VALUES (7, gen_random_uuid(), 1, now())")))
+    assertThatThrownBy(() ->
+            callFence((tx, token) ->
+                run(
+                    "INSERT INTO durable.dispatch (scope_key, work_id, contract_key,"
+                        + " due_at) VALUES (7, gen_random_uuid(), 1, now())")))
         .isInstanceOfSatisfying(
             SQLException.class, e -> assertThat(e.getSQLState()).isEqualTo(INSUFFICIENT_PRIVILEGE));
   }

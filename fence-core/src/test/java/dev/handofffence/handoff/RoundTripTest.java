@@ -111,15 +111,14 @@ class RoundTripTest extends HandoffFixture {
     try (CallerSession session = session()) {
       session.execute("SELECT 1");
       WireCount count =
-          proxy.count(
-              () ->
-                  work.handOff(
-                      session.connection(),
-                      (tx, token) -> {
-                        work.update(Row.DISPATCH, "lease_expires_at = clock_timestamp()");
-                        return true;
-                      },
-                      CancellationToken.none()));
+          proxy.count(() ->
+              work.handOff(
+                  session.connection(),
+                  (tx, token) -> {
+                    work.update(Row.DISPATCH, "lease_expires_at = clock_timestamp()");
+                    return true;
+                  },
+                  CancellationToken.none()));
       assertThat(count.roundTrips()).isEqualTo(4);
     }
   }
@@ -142,10 +141,8 @@ class RoundTripTest extends HandoffFixture {
    */
   private WireCount call(CallerSession session, boolean returnValue) throws Exception {
     session.execute("SELECT 1");
-    return proxy.count(
-        () ->
-            work.handOff(
-                session.connection(), (tx, token) -> returnValue, CancellationToken.none()));
+    return proxy.count(() ->
+        work.handOff(session.connection(), (tx, token) -> returnValue, CancellationToken.none()));
   }
 
   private WireCount callWithListener(CallerSession session) throws Exception {
@@ -156,10 +153,8 @@ class RoundTripTest extends HandoffFixture {
             .derive(ExecuteListener.onExecuteEnd(context -> seen.add(context.sql())));
     session.execute("SELECT 1");
     WireCount count =
-        proxy.count(
-            () ->
-                work.run(
-                    fence -> fence.execute(jooq, (tx, token) -> true, CancellationToken.none())));
+        proxy.count(() ->
+            work.run(fence -> fence.execute(jooq, (tx, token) -> true, CancellationToken.none())));
     assertThat(seen).hasSize(2);
     return count;
   }

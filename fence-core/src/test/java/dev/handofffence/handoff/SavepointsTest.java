@@ -67,14 +67,13 @@ class SavepointsTest extends HandoffFixture {
 
   @Test
   void callback_canUseItsOwnSavepoints() throws Exception {
-    callFence(
-        (tx, token) -> {
-          record(tx, "kept by the callback");
-          caller.execute("SAVEPOINT step");
-          record(tx, "undone by the callback");
-          caller.execute("ROLLBACK TO SAVEPOINT step");
-          return true;
-        });
+    callFence((tx, token) -> {
+      record(tx, "kept by the callback");
+      caller.execute("SAVEPOINT step");
+      record(tx, "undone by the callback");
+      caller.execute("ROLLBACK TO SAVEPOINT step");
+      return true;
+    });
     caller.commit();
     assertThat(application.isRecorded("kept by the callback")).isTrue();
     assertThat(application.isRecorded("undone by the callback")).isFalse();
@@ -83,17 +82,16 @@ class SavepointsTest extends HandoffFixture {
   @Test
   void jooqNestedTransactionInTheCallback_rollsBackAlone() throws Exception {
     jooq()
-        .transaction(
-            outer ->
-                callFence(
-                    outer,
-                    transaction -> {
-                      record(transaction, "jooq outer");
-                      assertRolledBack(
-                          () -> transaction.dsl().transaction(inner -> failAfter(inner, "inner")));
-                      transaction.dsl().transaction(inner -> record(inner, "jooq second"));
-                      return true;
-                    }));
+        .transaction(outer ->
+            callFence(
+                outer,
+                transaction -> {
+                  record(transaction, "jooq outer");
+                  assertRolledBack(
+                      () -> transaction.dsl().transaction(inner -> failAfter(inner, "inner")));
+                  transaction.dsl().transaction(inner -> record(inner, "jooq second"));
+                  return true;
+                }));
     assertThat(application.isRecorded("jooq outer")).isTrue();
     assertThat(application.isRecorded("jooq second")).isTrue();
     assertThat(application.isRecorded("inner")).isFalse();
@@ -102,23 +100,20 @@ class SavepointsTest extends HandoffFixture {
   @Test
   void jooqNestedTransactionAroundTheFence_rollsBackTheHandoff() throws Exception {
     jooq()
-        .transaction(
-            outer -> {
-              record(outer, "jooq around");
-              assertRolledBack(
-                  () ->
-                      outer
-                          .dsl()
-                          .transaction(
-                              inner -> {
-                                callFence(inner, transaction -> record(transaction, "jooq within"));
-                                throw new IllegalStateException(FAILURE);
-                              }));
+        .transaction(outer -> {
+          record(outer, "jooq around");
+          assertRolledBack(() ->
               outer
                   .dsl()
-                  .transaction(
-                      inner -> callFence(inner, transaction -> record(transaction, "jooq nested")));
-            });
+                  .transaction(inner -> {
+                    callFence(inner, transaction -> record(transaction, "jooq within"));
+                    throw new IllegalStateException(FAILURE);
+                  }));
+          outer
+              .dsl()
+              .transaction(
+                  inner -> callFence(inner, transaction -> record(transaction, "jooq nested")));
+        });
     assertThat(application.isRecorded("jooq around")).isTrue();
     assertThat(application.isRecorded("jooq within")).isFalse();
     assertThat(application.isRecorded("jooq nested")).isTrue();
@@ -127,17 +122,13 @@ class SavepointsTest extends HandoffFixture {
   @Test
   void springNestedTransactionInTheCallback_rollsBackAlone() {
     Spring spring = new Spring();
-    spring.required.executeWithoutResult(
-        status ->
-            spring.callFence(
-                () -> {
-                  spring.record("spring outer");
-                  assertRolledBack(
-                      () ->
-                          spring.nested.executeWithoutResult(
-                              nested -> spring.failAfter("spring inner")));
-                  spring.nested.executeWithoutResult(nested -> spring.record("spring second"));
-                }));
+    spring.required.executeWithoutResult(status ->
+        spring.callFence(() -> {
+          spring.record("spring outer");
+          assertRolledBack(
+              () -> spring.nested.executeWithoutResult(nested -> spring.failAfter("spring inner")));
+          spring.nested.executeWithoutResult(nested -> spring.record("spring second"));
+        }));
     assertThat(application.isRecorded("spring outer")).isTrue();
     assertThat(application.isRecorded("spring second")).isTrue();
     assertThat(application.isRecorded("spring inner")).isFalse();
@@ -146,19 +137,16 @@ class SavepointsTest extends HandoffFixture {
   @Test
   void springNestedTransactionAroundTheFence_rollsBackTheHandoff() {
     Spring spring = new Spring();
-    spring.required.executeWithoutResult(
-        status -> {
-          spring.record("spring around");
-          assertRolledBack(
-              () ->
-                  spring.nested.executeWithoutResult(
-                      nested -> {
-                        spring.callFence(() -> spring.record("spring within"));
-                        throw new IllegalStateException(FAILURE);
-                      }));
-          spring.nested.executeWithoutResult(
-              nested -> spring.callFence(() -> spring.record("spring nested")));
-        });
+    spring.required.executeWithoutResult(status -> {
+      spring.record("spring around");
+      assertRolledBack(() ->
+          spring.nested.executeWithoutResult(nested -> {
+            spring.callFence(() -> spring.record("spring within"));
+            throw new IllegalStateException(FAILURE);
+          }));
+      spring.nested.executeWithoutResult(
+          nested -> spring.callFence(() -> spring.record("spring nested")));
+    });
     assertThat(application.isRecorded("spring around")).isTrue();
     assertThat(application.isRecorded("spring within")).isFalse();
     assertThat(application.isRecorded("spring nested")).isTrue();
@@ -169,9 +157,8 @@ class SavepointsTest extends HandoffFixture {
   }
 
   private void callFence(Configuration transaction, JooqStep step) throws Exception {
-    work.run(
-            fence ->
-                fence.execute(transaction, (tx, token) -> step.run(tx), CancellationToken.none()))
+    work.run(fence ->
+            fence.execute(transaction, (tx, token) -> step.run(tx), CancellationToken.none()))
         .orElseThrow();
   }
 

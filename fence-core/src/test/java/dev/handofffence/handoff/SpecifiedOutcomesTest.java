@@ -41,13 +41,11 @@ class SpecifiedOutcomesTest extends SpecificationFixture {
   @ParameterizedTest
   @MethodSource("exceptions")
   void exception_propagatesUnchanged(Exception thrown) throws Exception {
-    assertThatThrownBy(
-            () ->
-                execute(
-                    (tx, token) -> {
-                      record(tx);
-                      throw thrown;
-                    }))
+    assertThatThrownBy(() ->
+            execute((tx, token) -> {
+              record(tx);
+              throw thrown;
+            }))
         .isSameAs(thrown);
     assertUndoneWithLocksHeld();
   }
@@ -111,12 +109,11 @@ class SpecifiedOutcomesTest extends SpecificationFixture {
       throws Exception {
     assertRefused(
         problem,
-        execute(
-            (tx, token) -> {
-              record(tx);
-              apply(causes);
-              return answer;
-            }));
+        execute((tx, token) -> {
+          record(tx);
+          apply(causes);
+          return answer;
+        }));
     assertUndoneWithLocksHeld();
   }
 

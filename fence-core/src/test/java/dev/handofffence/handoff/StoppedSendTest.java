@@ -103,11 +103,10 @@ class StoppedSendTest {
 
     worker(
             () ->
-                assertThatThrownBy(
-                        () ->
-                            Objects.requireNonNull(attempt.get())
-                                .handOff(tx -> true)
-                                .thenSend(application::succeed))
+                assertThatThrownBy(() ->
+                        Objects.requireNonNull(attempt.get())
+                            .handOff(tx -> true)
+                            .thenSend(application::succeed))
                     .isInstanceOf(FenceException.class)
                     .hasMessageContaining("DUR125"),
             context -> {
@@ -156,12 +155,11 @@ class StoppedSendTest {
 
           @Override
           public <T> T inNewTransaction(TransactionalCallable<T> body) {
-            return delegate.inNewTransaction(
-                tx -> {
-                  T result = body.run(tx);
-                  flush(tx);
-                  return result;
-                });
+            return delegate.inNewTransaction(tx -> {
+              T result = body.run(tx);
+              flush(tx);
+              return result;
+            });
           }
 
           @Override

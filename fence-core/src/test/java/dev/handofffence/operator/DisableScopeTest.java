@@ -81,12 +81,11 @@ class DisableScopeTest {
 
     fixture.operator().disableScope(scope, AUDIT);
 
-    assertThatThrownBy(
-            () ->
-                fixture.store.enqueue(
-                    scope,
-                    OperatorFixture.testContract(ProviderSafety.IDEMPOTENT, Store.LONG_BACKOFF),
-                    UnaryOperator.identity()))
+    assertThatThrownBy(() ->
+            fixture.store.enqueue(
+                scope,
+                OperatorFixture.testContract(ProviderSafety.IDEMPOTENT, Store.LONG_BACKOFF),
+                UnaryOperator.identity()))
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("DUR107");
     assertRefused(fixture.retry(scope, work), Problem.SCOPE_DISABLED);

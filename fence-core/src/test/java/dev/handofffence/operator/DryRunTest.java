@@ -83,11 +83,10 @@ class DryRunTest {
 
   /** Calls {@link #assertPreview} for a command that returns nothing. */
   private void assertVoidPreview(Consumer<WorkOperator> command) {
-    assertPreview(
-        op -> {
-          command.accept(op);
-          return true;
-        });
+    assertPreview(op -> {
+      command.accept(op);
+      return true;
+    });
   }
 
   /**

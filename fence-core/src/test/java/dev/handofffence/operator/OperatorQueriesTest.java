@@ -169,11 +169,10 @@ class OperatorQueriesTest {
                 operator.workers()::list,
                 () -> operator.list(scopeFilter(), 1),
                 () -> operator.workers().drain(UUID.randomUUID(), AuditInfo.reason("test"))))
-        .allSatisfy(
-            query ->
-                assertThatThrownBy(query)
-                    .isInstanceOf(FenceException.class)
-                    .hasMessageStartingWith(Problem.SCHEMA_TOO_NEW.code()));
+        .allSatisfy(query ->
+            assertThatThrownBy(query)
+                .isInstanceOf(FenceException.class)
+                .hasMessageStartingWith(Problem.SCHEMA_TOO_NEW.code()));
   }
 
   private WorkFilter scopeFilter() {

@@ -153,12 +153,11 @@ class BillingDayTest {
     assertThat(schedules)
         .filteredOn(each -> each.status() != ScheduleView.Status.ACTIVE)
         .singleElement()
-        .satisfies(
-            broken -> {
-              assertThat(broken.name()).isEqualTo("subscription-17");
-              assertThat(broken.status()).isEqualTo(ScheduleView.Status.FAILING);
-              assertThat(broken.nextRunAt()).isEqualTo(BILLING_TIME);
-            });
+        .satisfies(broken -> {
+          assertThat(broken.name()).isEqualTo("subscription-17");
+          assertThat(broken.status()).isEqualTo(ScheduleView.Status.FAILING);
+          assertThat(broken.nextRunAt()).isEqualTo(BILLING_TIME);
+        });
   }
 
   private void subscribe(int from, int to) throws SQLException {

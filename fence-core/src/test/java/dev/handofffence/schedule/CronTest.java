@@ -94,9 +94,8 @@ class CronTest {
         rules.nextTransition(Instant.parse(firstYear + "-01-01T00:00:00Z"));
     for (; transition != null && transition.getDateTimeBefore().getYear() <= lastYear; checked++) {
       Instant from = transition.getInstant().minus(Duration.ofHours(26));
-      EXPRESSIONS.forEach(
-          (expression, matches) ->
-              check(expression, matches, zone, from, Duration.ofHours(52), Duration.ofMinutes(1)));
+      EXPRESSIONS.forEach((expression, matches) ->
+          check(expression, matches, zone, from, Duration.ofHours(52), Duration.ofMinutes(1)));
       transition = rules.nextTransition(transition.getInstant());
     }
     return checked;
@@ -115,15 +114,14 @@ class CronTest {
             "* * SUN-THU", t -> weekday(t) % 7 <= 4,
             "* * 0-7", t -> true,
             "* * */2", t -> weekday(t) % 7 % 2 == 0)
-        .forEach(
-            (days, matches) ->
-                check(
-                    "0 0 " + days,
-                    matches,
-                    "UTC",
-                    Instant.parse("2027-01-01T00:00:00Z"),
-                    Duration.ofDays(800),
-                    Duration.ofDays(1)));
+        .forEach((days, matches) ->
+            check(
+                "0 0 " + days,
+                matches,
+                "UTC",
+                Instant.parse("2027-01-01T00:00:00Z"),
+                Duration.ofDays(800),
+                Duration.ofDays(1)));
   }
 
   /** Generates each field together with its values, so that the oracle parses nothing. */

@@ -103,14 +103,13 @@ class BusyStoreTest {
     WorkStore.of(owner).deploy();
     openShop(ENQUEUE);
 
-    assertThatThrownBy(
-            () ->
-                db.execute(
-                    """
-                    SET durable.migration_timeout = '5 s';
-                    SET durable.max_lock_wait = '200 ms';
-                    SELECT durable.begin_migration()
-                    """))
+    assertThatThrownBy(() ->
+            db.execute(
+                """
+                SET durable.migration_timeout = '5 s';
+                SET durable.max_lock_wait = '200 ms';
+                SELECT durable.begin_migration()
+                """))
         .hasMessageContainingAll("could not lock the epoch", "raise durable.max_lock_wait");
   }
 
@@ -130,10 +129,8 @@ class BusyStoreTest {
       report.setAutoCommit(false);
       DSL.using(report).execute("SELECT " + ENQUEUE);
 
-      assertThatThrownBy(
-              () ->
-                  db.execute(
-                      "SET durable.migration_timeout = '4 s'; SELECT durable.begin_migration()"))
+      assertThatThrownBy(() ->
+              db.execute("SET durable.migration_timeout = '4 s'; SELECT durable.begin_migration()"))
           .hasMessageContaining("could not lock the epoch");
     }
 
@@ -151,19 +148,18 @@ class BusyStoreTest {
 
   /** Each till starts at its own tenth of every half second, and ends when it is due again. */
   private void checkOut(int till, String query) {
-    db.connection(
-        connection -> {
-          DSLContext session = DSL.using(connection);
-          session.execute("SET lock_timeout = '2s'");
-          while (isOpen.get()) {
-            session.execute(
-                """
-                SELECT %s;
-                SELECT pg_sleep(0.75 - mod(extract(epoch FROM clock_timestamp()) + %d / 10.0, 0.5))
-                """
-                    .formatted(query, till));
-            checkouts.incrementAndGet();
-          }
-        });
+    db.connection(connection -> {
+      DSLContext session = DSL.using(connection);
+      session.execute("SET lock_timeout = '2s'");
+      while (isOpen.get()) {
+        session.execute(
+            """
+            SELECT %s;
+            SELECT pg_sleep(0.75 - mod(extract(epoch FROM clock_timestamp()) + %d / 10.0, 0.5))
+            """
+                .formatted(query, till));
+        checkouts.incrementAndGet();
+      }
+    });
   }
 }

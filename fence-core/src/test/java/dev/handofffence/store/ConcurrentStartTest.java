@@ -38,14 +38,12 @@ class ConcurrentStartTest {
       DataSource superuser = server.superuser(name);
       run(superuser, DurableDatabase.script("create-example-roles.sql"));
 
-      concurrently(
-          () -> {
-            WorkStore store =
-                WorkStore.of(
-                    PostgresServer.actingAs(DurableDatabase.OWNER, server.superuser(name)));
-            store.roles(DurableDatabase.ROLES).deploy();
-            assertThat(store.check()).isEmpty();
-          });
+      concurrently(() -> {
+        WorkStore store =
+            WorkStore.of(PostgresServer.actingAs(DurableDatabase.OWNER, server.superuser(name)));
+        store.roles(DurableDatabase.ROLES).deploy();
+        assertThat(store.check()).isEmpty();
+      });
     } finally {
       server.dropDatabase(name);
     }
@@ -81,13 +79,11 @@ class ConcurrentStartTest {
       CyclicBarrier start = new CyclicBarrier(databases.size());
       CompletableFuture.allOf(
               databases.stream()
-                  .map(
-                      name ->
-                          runAsync(
-                              () -> {
-                                start.await();
-                                run(server.superuser(name), script);
-                              }))
+                  .map(name ->
+                      runAsync(() -> {
+                        start.await();
+                        run(server.superuser(name), script);
+                      }))
                   .toArray(CompletableFuture[]::new))
           .get(300, TimeUnit.SECONDS);
     } finally {
@@ -103,26 +99,23 @@ class ConcurrentStartTest {
     CyclicBarrier start = new CyclicBarrier(INSTANCES);
     CompletableFuture.allOf(
             IntStream.range(0, INSTANCES)
-                .mapToObj(
-                    n ->
-                        runAsync(
-                            () -> {
-                              start.await();
-                              task.run();
-                            }))
+                .mapToObj(n ->
+                    runAsync(() -> {
+                      start.await();
+                      task.run();
+                    }))
                 .toArray(CompletableFuture[]::new))
         .get(300, TimeUnit.SECONDS);
   }
 
   private static CompletableFuture<Void> runAsync(Task task) {
-    return Background.run(
-        () -> {
-          try {
-            task.run();
-          } catch (Exception e) {
-            throw new IllegalStateException(e);
-          }
-        });
+    return Background.run(() -> {
+      try {
+        task.run();
+      } catch (Exception e) {
+        throw new IllegalStateException(e);
+      }
+    });
   }
 
   private static void run(DataSource source, String sql) throws SQLException {

@@ -113,11 +113,10 @@ class DamagedStoreTest {
       statement.execute("SELECT %s(%s)".formatted(function, database.queryValue("SELECT " + key)));
 
       assertThat(store.diagnose(Duration.ofHours(1)))
-          .anySatisfy(
-              diagnosis -> {
-                assertThat(diagnosis.message()).contains(role.name(), lock);
-                assertThat(diagnosis.fix()).contains("pg_terminate_backend", "REVOKE CONNECT");
-              });
+          .anySatisfy(diagnosis -> {
+            assertThat(diagnosis.message()).contains(role.name(), lock);
+            assertThat(diagnosis.fix()).contains("pg_terminate_backend", "REVOKE CONNECT");
+          });
     }
   }
 

@@ -142,10 +142,8 @@ class DiagnoseTest {
               idle,
               "synchronous_commit",
               commit)
-          .forEach(
-              (name, value) ->
-                  database.execute(
-                      "ALTER ROLE %s SET %s = '%s'".formatted(role.name(), name, value)));
+          .forEach((name, value) ->
+              database.execute("ALTER ROLE %s SET %s = '%s'".formatted(role.name(), name, value)));
 
       assertThat(
               messages("Sessions of " + role.name()).stream()

@@ -60,19 +60,17 @@ class InvalidInputTest {
 
   @Test
   void wrongStoreIdAndWrongEpoch_haveDifferentCodes() {
-    assertThatThrownBy(
-            () ->
-                WorkQueue.builder(DSL.using(database.runtime(), SQLDialect.POSTGRES))
-                    .storeId(UUID.randomUUID())
-                    .build()
-                    .enqueueAndCommit(request()))
+    assertThatThrownBy(() ->
+            WorkQueue.builder(DSL.using(database.runtime(), SQLDialect.POSTGRES))
+                .storeId(UUID.randomUUID())
+                .build()
+                .enqueueAndCommit(request()))
         .hasMessageContaining(Problem.STORE_MISMATCH.code());
-    assertThatThrownBy(
-            () ->
-                WorkQueue.builder(DSL.using(database.runtime(), SQLDialect.POSTGRES))
-                    .epoch(UUID.randomUUID())
-                    .build()
-                    .enqueueAndCommit(request()))
+    assertThatThrownBy(() ->
+            WorkQueue.builder(DSL.using(database.runtime(), SQLDialect.POSTGRES))
+                .epoch(UUID.randomUUID())
+                .build()
+                .enqueueAndCommit(request()))
         .hasMessageContaining(Problem.EPOCH_MISMATCH.code());
   }
 
@@ -226,11 +224,10 @@ class InvalidInputTest {
         database.queryValue("SELECT pg_terminate_backend(" + rows.getInt(1) + ", 5000)");
       }
 
-      assertThatThrownBy(
-              () ->
-                  WorkQueue.of(DSL.using(database.runtime(), SQLDialect.POSTGRES))
-                      .in(caller)
-                      .enqueue(request()))
+      assertThatThrownBy(() ->
+              WorkQueue.of(DSL.using(database.runtime(), SQLDialect.POSTGRES))
+                  .in(caller)
+                  .enqueue(request()))
           .isInstanceOf(FenceException.class)
           .hasMessageContaining("DUR103");
     }

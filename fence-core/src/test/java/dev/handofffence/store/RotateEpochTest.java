@@ -127,10 +127,9 @@ class RotateEpochTest {
 
   @Test
   void earlierEpoch_cannotBeRecordedAgain() {
-    assertThatThrownBy(
-            () ->
-                database.execute(
-                    "INSERT INTO durable.epoch (epoch_no, epoch, actor, reason) SELECT 2, epoch, 'a', 'b' FROM durable.epoch"))
+    assertThatThrownBy(() ->
+            database.execute(
+                "INSERT INTO durable.epoch (epoch_no, epoch, actor, reason) SELECT 2, epoch, 'a', 'b' FROM durable.epoch"))
         .hasMessageContaining("epoch_epoch_key");
   }
 
@@ -225,10 +224,8 @@ class RotateEpochTest {
     assertThatThrownBy(
             () -> store.rotateEpoch(AuditInfo.reason("b").actor("a"), Duration.ofNanos(-1)))
         .hasMessageContainingAll("DUR100", "lockTimeout");
-    assertThatThrownBy(
-            () ->
-                store.rotateEpoch(
-                    AuditInfo.reason("b").actor("a"), Duration.ofDays(1).plusNanos(1)))
+    assertThatThrownBy(() ->
+            store.rotateEpoch(AuditInfo.reason("b").actor("a"), Duration.ofDays(1).plusNanos(1)))
         .hasMessageContainingAll("DUR100", "lockTimeout");
 
     store.rotateEpoch(

@@ -83,11 +83,10 @@ public final class AcceptedOrders {
       WorkDefinition<Order, Receipt> definition =
           WorkDefinition.of(contract)
               .authorize((tx, job) -> true)
-              .send(
-                  job -> {
-                    sends.incrementAndGet();
-                    return shop.pay(job);
-                  });
+              .send(job -> {
+                sends.incrementAndGet();
+                return shop.pay(job);
+              });
       worker.register(
           contract.equals(Shop.DEBIT)
               ? definition.reconcile(

@@ -90,12 +90,11 @@ final class ReleasedStore implements AutoCloseable {
   }
 
   void execute(String script) {
-    db.connection(
-        connection -> {
-          try (var statement = connection.createStatement()) {
-            statement.execute(script);
-          }
-        });
+    db.connection(connection -> {
+      try (var statement = connection.createStatement()) {
+        statement.execute(script);
+      }
+    });
   }
 
   @Override

@@ -194,27 +194,19 @@ public final class ShopHistory {
     shop.operator
         .schedules()
         .list("", 100)
-        .forEach(
-            each ->
-                add(
-                    lines,
-                    "schedule",
-                    each.scope(),
-                    each.name(),
-                    each.timing(),
-                    each.isDeclared()));
+        .forEach(each ->
+            add(lines, "schedule", each.scope(), each.name(), each.timing(), each.isDeclared()));
     shop.operator
         .failovers()
         .list()
-        .forEach(
-            each ->
-                add(
-                    lines,
-                    "failover",
-                    each.id(),
-                    each.kind(),
-                    each.isLossless(),
-                    each.acknowledgedAt()));
+        .forEach(each ->
+            add(
+                lines,
+                "failover",
+                each.id(),
+                each.kind(),
+                each.isLossless(),
+                each.acknowledgedAt()));
     return lines.stream().sorted().toList();
   }
 

@@ -72,11 +72,10 @@ public final class ShopServer {
     long number = System.currentTimeMillis() / 100;
     var contract = Shop.CONTRACTS.get((int) (number % Shop.CONTRACTS.size()));
     try {
-      shop.db.transaction(
-          tx -> {
-            shop.queue.in(tx).enqueue(Shop.request(contract, contract.name() + "-" + number));
-            tx.dsl().execute("SELECT pg_sleep(0.5)");
-          });
+      shop.db.transaction(tx -> {
+        shop.queue.in(tx).enqueue(Shop.request(contract, contract.name() + "-" + number));
+        tx.dsl().execute("SELECT pg_sleep(0.5)");
+      });
     } catch (RuntimeException e) {
       failures.incrementAndGet();
       System.out.println("A checkout failed: " + e);

@@ -29,10 +29,9 @@ class DrainingWorkerTest {
 
       assertThat(worker.drain(Duration.ZERO)).isFalse();
 
-      WorkerFixture.until(
-          () ->
-              WorkerFixture.isTrue(
-                  store, "SELECT count(*) = 0 FROM durable.worker WHERE idle_until > now()"));
+      WorkerFixture.until(() ->
+          WorkerFixture.isTrue(
+              store, "SELECT count(*) = 0 FROM durable.worker WHERE idle_until > now()"));
       assertThat(worker.health().running()).isOne();
       executors.mayFinish.countDown();
     }

@@ -103,11 +103,10 @@ class WorkerConnectionsTest {
       jobs.forEach(work -> WorkerFixture.untilSucceeded(store, work));
 
       WorkerFixture.until(() -> pool.getHikariPoolMXBean().getActiveConnections() == 2);
-      WorkerFixture.until(
-          () ->
-              WorkerFixture.isTrue(
-                  store,
-                  "SELECT count(*) = 0 FROM pg_stat_activity WHERE datname = current_database() AND usename = 'fence_it_dispatcher'"));
+      WorkerFixture.until(() ->
+          WorkerFixture.isTrue(
+              store,
+              "SELECT count(*) = 0 FROM pg_stat_activity WHERE datname = current_database() AND usename = 'fence_it_dispatcher'"));
       assertThat(worker.health().concurrency()).isEqualTo(32);
     }
   }

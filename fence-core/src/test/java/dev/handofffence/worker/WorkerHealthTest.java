@@ -255,11 +255,10 @@ class WorkerHealthTest {
             .register(Body.executor(contract, WorkerFixture.succeeding()));
     AtomicInteger consecutiveReports = new AtomicInteger();
     try (Worker worker = builder.start()) {
-      WorkerFixture.until(
-          () -> {
-            boolean isReported = worker.health().state() == WorkerHealth.State.INCOMPATIBLE;
-            return consecutiveReports.updateAndGet(before -> isReported ? before + 1 : 0) == 50;
-          });
+      WorkerFixture.until(() -> {
+        boolean isReported = worker.health().state() == WorkerHealth.State.INCOMPATIBLE;
+        return consecutiveReports.updateAndGet(before -> isReported ? before + 1 : 0) == 50;
+      });
     }
   }
 

@@ -33,11 +33,9 @@ class WorkerIdleTest {
       WorkerFixture.untilIdle(store);
       String until = store.database.queryValue("SELECT max(idle_until) FROM durable.worker");
 
-      WorkerFixture.until(
-          () ->
-              WorkerFixture.isTrue(
-                  store,
-                  "SELECT bool_and(idle_until > '%s') FROM durable.worker".formatted(until)));
+      WorkerFixture.until(() ->
+          WorkerFixture.isTrue(
+              store, "SELECT bool_and(idle_until > '%s') FROM durable.worker".formatted(until)));
       WorkerFixture.untilHealthy(worker);
     }
   }
@@ -97,12 +95,11 @@ class WorkerIdleTest {
     try (Worker worker = WorkerFixture.fastPolling(newWorker()).start()) {
       WorkerFixture.untilIdle(store);
 
-      WorkerFixture.until(
-          () -> {
-            store.database.execute(
-                "DO $$ BEGIN FOR i IN 1..20 LOOP PERFORM pg_notify('durable_work', i::text); END LOOP; END $$");
-            return store.database.queryValue(NO_WORKER_IS_IDLE).equals("t");
-          });
+      WorkerFixture.until(() -> {
+        store.database.execute(
+            "DO $$ BEGIN FOR i IN 1..20 LOOP PERFORM pg_notify('durable_work', i::text); END LOOP; END $$");
+        return store.database.queryValue(NO_WORKER_IS_IDLE).equals("t");
+      });
       WorkerFixture.untilSucceeded(store, store.enqueue(contract));
       WorkerFixture.untilIdle(store);
       WorkerFixture.untilHealthy(worker);
@@ -132,10 +129,8 @@ class WorkerIdleTest {
         CallerSession other = CallerSession.open(store.database.superuser())) {
       WorkerFixture.untilIdle(store);
       other.execute("SELECT FROM durable.worker FOR UPDATE");
-      WorkerFixture.until(
-          () ->
-              WorkerFixture.isTrue(
-                  store, "SELECT bool_and(idle_until < now()) FROM durable.worker"));
+      WorkerFixture.until(() ->
+          WorkerFixture.isTrue(store, "SELECT bool_and(idle_until < now()) FROM durable.worker"));
       UUID work = store.enqueue(contract);
       other.commit();
 

@@ -107,11 +107,10 @@ public final class DbSchedulerLibrary extends Library {
     return Tasks.oneTime(style.name())
         .onFailure(
             (failed, operations) -> operations.reschedule(failed, Instant.now().plusSeconds(1)))
-        .execute(
-            (instance, context) -> {
-              int id = Integer.parseInt(instance.getId());
-              shop.run(id, () -> body.accept(id));
-            });
+        .execute((instance, context) -> {
+          int id = Integer.parseInt(instance.getId());
+          shop.run(id, () -> body.accept(id));
+        });
   }
 
   @Override

@@ -100,7 +100,8 @@ public final class FourStrategies {
         row, also prevents the second charge after a late listing. But if a worker crashes between the check
         and the request, no charge is ever listed, so that payment waits until a person decides.
 
-        docs/comparison.md has more faults and more libraries, some of which do better.""");
+        docs/comparison.md has more faults and more libraries, some of which do better.\
+        """);
     long disturbed = results.stream().filter(FourStrategies::isDisturbedByTheMachine).count();
     if (disturbed > 0) {
       out.accept("\nWorkers missed their time limits, so " + disturbed + " payments without an");

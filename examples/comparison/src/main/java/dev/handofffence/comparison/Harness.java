@@ -162,10 +162,8 @@ final class Harness implements AutoCloseable {
             + perStrategy(blocked)
             + " in flight");
     if (blocked.stream()
-        .anyMatch(
-            tracked ->
-                tracked.payment.scenario().change() != Change.NONE
-                    && tracked.injector.isTakenOver())) {
+        .anyMatch(tracked ->
+            tracked.payment.scenario().change() != Change.NONE && tracked.injector.isTakenOver())) {
       throw new IllegalStateException(
           "A lease expired before the fault was injected. Repeat the run with less load.");
     }
@@ -275,11 +273,10 @@ final class Harness implements AutoCloseable {
           .pollDelay(Duration.ZERO)
           .pollInterval(interval)
           .atMost(PATIENCE)
-          .until(
-              () -> {
-                workers.requireAlive();
-                return isDone.getAsBoolean();
-              });
+          .until(() -> {
+            workers.requireAlive();
+            return isDone.getAsBoolean();
+          });
     } catch (ConditionTimeoutException e) {
       Payment payment = awaited.payment;
       throw new IllegalStateException(

@@ -26,11 +26,10 @@ public final class WorkerMain {
    */
   public static void main(String[] args) throws IOException, ClassNotFoundException {
     Thread.currentThread()
-        .setUncaughtExceptionHandler(
-            (thread, failure) -> {
-              failure.printStackTrace();
-              Runtime.getRuntime().halt(1);
-            });
+        .setUncaughtExceptionHandler((thread, failure) -> {
+          failure.printStackTrace();
+          Runtime.getRuntime().halt(1);
+        });
     ProviderClient provider = new ProviderClient(args[1]);
     int threads = Integer.parseInt(args[2]);
     String password = System.getenv().getOrDefault(PASSWORD_VARIABLE, "");

@@ -138,19 +138,18 @@ class MovingSubscriptionsTest {
       YearMonth first = periodAt(id, task.get("execution_time", Instant.class));
       boolean isPaid = providerHasCharge(id + "@" + first); // no later period was tried
       YearMonth firstUnpaid = isPaid ? first.plusMonths(1) : first;
-      db.transaction(
-          tx -> {
-            tx.dsl().execute("DELETE FROM old_renewals WHERE task_instance = ?", id);
-            // If the period is paid, record that in your tables here.
-            queue.in(tx).schedule(monthly(id).startingAt(startOf(firstUnpaid)));
+      db.transaction(tx -> {
+        tx.dsl().execute("DELETE FROM old_renewals WHERE task_instance = ?", id);
+        // If the period is paid, record that in your tables here.
+        queue.in(tx).schedule(monthly(id).startingAt(startOf(firstUnpaid)));
 
-            // Read the time after storing the schedule, so that no period falls between the two.
-            Instant stored = tx.dsl().fetchSingle("SELECT clock_timestamp()").into(Instant.class);
-            YearMonth last = periodAt(id, stored);
-            for (YearMonth month = firstUnpaid; !month.isAfter(last); month = month.plusMonths(1)) {
-              queue.in(tx).enqueue(RENEW.request(id + "@" + month, id));
-            }
-          });
+        // Read the time after storing the schedule, so that no period falls between the two.
+        Instant stored = tx.dsl().fetchSingle("SELECT clock_timestamp()").into(Instant.class);
+        YearMonth last = periodAt(id, stored);
+        for (YearMonth month = firstUnpaid; !month.isAfter(last); month = month.plusMonths(1)) {
+          queue.in(tx).enqueue(RENEW.request(id + "@" + month, id));
+        }
+      });
     }
   }
 
@@ -179,11 +178,10 @@ class MovingSubscriptionsTest {
   private WorkDefinition<String, String> renewals() {
     return WorkDefinition.of(RENEW)
         .alwaysAuthorized()
-        .send(
-            job -> {
-              charges.add(job.key());
-              return Outcome.applied("charged");
-            });
+        .send(job -> {
+          charges.add(job.key());
+          return Outcome.applied("charged");
+        });
   }
 
   /** Bills a subscription for each day of the month. One more is still in its trial. */
@@ -224,28 +222,26 @@ class MovingSubscriptionsTest {
   private Task<Void> oldTask() {
     return Tasks.custom("renew", Void.class)
         .onFailure(new OnFailureRetryLater<>(Duration.ofDays(3)))
-        .execute(
-            (instance, context) -> {
-              Subscription subscription = subscription(instance.getId());
-              Instant due = context.getExecution().executionTime;
-              YearMonth month = YearMonth.from(due.atZone(UTC));
-              boolean isLateRetry = due.isBefore(plannedTime(subscription, month));
-              String period = instance.getId() + "@" + month.minusMonths(isLateRetry ? 1 : 0);
-              Trouble trouble =
-                  due.isAfter(startOfTroubles) ? subscription.trouble() : Trouble.NONE;
-              boolean isRepeat =
-                  context.getExecution().consecutiveFailures > 0 && providerHasCharge(period);
-              if (!trouble.name().contains("BEFORE") && !isRepeat) {
-                charges.add(period);
-              }
-              return switch (trouble) {
-                case NONE -> new OnCompleteReschedule<>(cron(subscription));
-                case CRASH_BEFORE_THE_CHARGE, CRASH_AFTER_THE_CHARGE ->
-                    (outcome, operations) -> {}; // the row stays picked
-                case FAILURE_BEFORE_THE_CHARGE, FAILURE_AFTER_THE_CHARGE ->
-                    throw new IllegalStateException("503");
-              };
-            });
+        .execute((instance, context) -> {
+          Subscription subscription = subscription(instance.getId());
+          Instant due = context.getExecution().executionTime;
+          YearMonth month = YearMonth.from(due.atZone(UTC));
+          boolean isLateRetry = due.isBefore(plannedTime(subscription, month));
+          String period = instance.getId() + "@" + month.minusMonths(isLateRetry ? 1 : 0);
+          Trouble trouble = due.isAfter(startOfTroubles) ? subscription.trouble() : Trouble.NONE;
+          boolean isRepeat =
+              context.getExecution().consecutiveFailures > 0 && providerHasCharge(period);
+          if (!trouble.name().contains("BEFORE") && !isRepeat) {
+            charges.add(period);
+          }
+          return switch (trouble) {
+            case NONE -> new OnCompleteReschedule<>(cron(subscription));
+            case CRASH_BEFORE_THE_CHARGE, CRASH_AFTER_THE_CHARGE ->
+                (outcome, operations) -> {}; // the row stays picked
+            case FAILURE_BEFORE_THE_CHARGE, FAILURE_AFTER_THE_CHARGE ->
+                throw new IllegalStateException("503");
+          };
+        });
   }
 
   private CronSchedule cron(Subscription subscription) {
@@ -258,13 +254,12 @@ class MovingSubscriptionsTest {
   /** Returns what the provider's books must show. */
   private List<String> periodsUntil(Instant end) {
     List<String> periods = new ArrayList<>();
-    subscriptions.forEach(
-        (id, each) -> {
-          YearMonth month = firstMonth(each);
-          for (; plannedTime(each, month).isBefore(end); month = month.plusMonths(1)) {
-            periods.add(id + "@" + month);
-          }
-        });
+    subscriptions.forEach((id, each) -> {
+      YearMonth month = firstMonth(each);
+      for (; plannedTime(each, month).isBefore(end); month = month.plusMonths(1)) {
+        periods.add(id + "@" + month);
+      }
+    });
     return periods;
   }
 

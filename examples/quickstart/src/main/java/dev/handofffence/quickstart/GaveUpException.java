@@ -10,7 +10,8 @@ final class GaveUpException extends RuntimeException {
         """
         The demo gave up waiting until %s. %s
         On a slow machine, give the worker more time: mvn -q -Pquickstart "-Dquickstart.lease=%s"
-        To see the worker's log, set the environment variable WORKER_LOG=warn."""
+        To see the worker's log, set the environment variable WORKER_LOG=warn.\
+        """
             .formatted(event, reason, ChargeCard.LEASE.multipliedBy(4).toSeconds()));
   }
 }

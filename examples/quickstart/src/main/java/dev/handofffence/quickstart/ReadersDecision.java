@@ -55,7 +55,8 @@ record ReadersDecision(Stories stories, String order) {
              http://localhost:%s/work/%s
 
           Choose "The effect did not happen" (the effect is the charge), then "Preview", and confirm.
-          The console also has other jobs to explore. To end the demo, press Enter here."""
+          The console also has other jobs to explore. To end the demo, press Enter here.\
+          """
               .formatted(console.address().getPort(), simulation.job(order).workId()));
       Outcome shown = Outcome.UNDECIDED;
       boolean hasLeft = false;

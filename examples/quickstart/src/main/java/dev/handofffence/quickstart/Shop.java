@@ -22,11 +22,10 @@ record Shop(DSLContext db, WorkQueue queue) {
 
   /** Commits an order together with its job. */
   void placeOrder(WorkRequest<Charge, String> payment) {
-    db.transaction(
-        tx -> {
-          queue.in(tx).enqueue(payment);
-          tx.dsl().execute("INSERT INTO orders (id) VALUES (?)", payment.key());
-        });
+    db.transaction(tx -> {
+      queue.in(tx).enqueue(payment);
+      tx.dsl().execute("INSERT INTO orders (id) VALUES (?)", payment.key());
+    });
   }
 
   /** Records that the customer no longer wants to be charged. */

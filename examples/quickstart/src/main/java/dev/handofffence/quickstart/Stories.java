@@ -28,7 +28,8 @@ record Stories(Simulation simulation, Consumer<String> out) {
         Handoff Fence is a job queue for calls that cannot be undone. Here, a shop uses it to charge cards.
         Each payment is a job, and a separate process, the worker, runs it. The simulated payment provider
         has no idempotency keys, so it charges the card again if a request is repeated.
-        The demo shortens the library's timeouts, so that you wait only a few seconds after each crash.""");
+        The demo shortens the library's timeouts, so that you wait only a few seconds after each crash.\
+        """);
   }
 
   void killAfterTheCharge() throws IOException {
@@ -36,7 +37,8 @@ record Stories(Simulation simulation, Consumer<String> out) {
         """
 
         1. The worker is killed after the charge, before it can record the result.
-           A queue that simply runs the job again would charge the card twice.""");
+           A queue that simply runs the job again would charge the card twice.\
+        """);
     showHeader();
     String order;
     try (Breakpoint charged = simulation.breakpoints.set(Point.AFTER_CHARGE)) {
@@ -61,7 +63,8 @@ record Stories(Simulation simulation, Consumer<String> out) {
 
         2. Three more payments start, and two of them are called off just before their request.
            Right before each request, one database transaction checks that the job was not canceled, and
-           runs the shop's own query to see whether the customer still authorizes the charge.""");
+           runs the shop's own query to see whether the customer still authorizes the charge.\
+        """);
     showHeader();
     change("Nothing changes", order -> {});
     change("The customer revokes the authorization", simulation.shop::revokeAuthorization);
@@ -96,7 +99,8 @@ record Stories(Simulation simulation, Consumer<String> out) {
         """
 
         3. The worker is killed after that check, before it can send the request.
-           In the database, this looks exactly like the crash in part 1.""");
+           In the database, this looks exactly like the crash in part 1.\
+        """);
     showHeader();
     String order;
     try (Breakpoint checked = simulation.breakpoints.set(Point.AFTER_HANDOFF)) {
@@ -112,7 +116,8 @@ record Stories(Simulation simulation, Consumer<String> out) {
     explain(
         """
         Handoff Fence cannot tell whether the request was never sent, or is still being processed.
-        Sending it now could charge the card twice, so the job waits for a person.""");
+        Sending it now could charge the card twice, so the job waits for a person.\
+        """);
     return order;
   }
 
@@ -148,7 +153,8 @@ record Stories(Simulation simulation, Consumer<String> out) {
         To make the decision of part 3 yourself, in the web console:
            mvn -q -Pquickstart -Dconsole
         To compare Handoff Fence with db-scheduler over 200 payments (docs/comparison.md):
-           mvn -q compile -Pstrategies -pl :comparison -am""");
+           mvn -q compile -Pstrategies -pl :comparison -am\
+        """);
   }
 
   private void takeOver(String order) throws IOException {

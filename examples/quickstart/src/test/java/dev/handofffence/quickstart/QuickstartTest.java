@@ -157,11 +157,10 @@ class QuickstartTest {
 
   private Future<?> letTheReaderDecide(String order) {
     FutureTask<Void> demo =
-        new FutureTask<>(
-            () -> {
-              new ReadersDecision(stories, order).follow(enter);
-              return null;
-            });
+        new FutureTask<>(() -> {
+          new ReadersDecision(stories, order).follow(enter);
+          return null;
+        });
     new Thread(demo, "demo").start();
     return demo;
   }

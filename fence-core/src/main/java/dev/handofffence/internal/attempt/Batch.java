@@ -149,8 +149,7 @@ final class Batch<P, R> {
     synchronized (this) {
       members.add(member);
     }
-    var _ =
-        member.attempt.token().onCancel(() -> refuse(member, SendWindow.CANCELED));
+    var _ = member.attempt.token().onCancel(() -> refuse(member, SendWindow.CANCELED));
   }
 
   /** Starts no more handoffs, and makes the members leave that have waited too long. */
@@ -257,8 +256,7 @@ final class Batch<P, R> {
     for (Member member : sent) {
       values.put(member.work(), requireNonNull(member.authorized));
       // A job whose lease has ended can be looked up, so its request must not go on.
-      var _ =
-          member.attempt.leaseToken().onCancel(leaseLoss::cancel);
+      var _ = member.attempt.leaseToken().onCancel(leaseLoss::cancel);
     }
     if (!sent.isEmpty()) {
       var call = registration.parts().batching().orElseThrow().call();

@@ -95,15 +95,12 @@ interface JsonCodec<T> extends PayloadCodec<T> {
     return Map.class.isAssignableFrom(type)
         || Map.Entry.class.isAssignableFrom(type)
         || Stream.<Class<?>>iterate(type, Objects::nonNull, Class::getSuperclass)
-            .flatMap(
-                each ->
-                    Stream.<AnnotatedElement[]>of(
-                        each.getDeclaredFields(), each.getDeclaredMethods()))
+            .flatMap(each ->
+                Stream.<AnnotatedElement[]>of(each.getDeclaredFields(), each.getDeclaredMethods()))
             .flatMap(Stream::of)
-            .anyMatch(
-                member ->
-                    member.isAnnotationPresent(JsonAnySetter.class)
-                        || member.isAnnotationPresent(JsonAnyGetter.class));
+            .anyMatch(member ->
+                member.isAnnotationPresent(JsonAnySetter.class)
+                    || member.isAnnotationPresent(JsonAnyGetter.class));
   }
 
   static <T> T requireValue(@Nullable T value) {

@@ -116,11 +116,10 @@ final class BackPressure {
       }
       scopes
           .values()
-          .removeIf(
-              scope ->
-                  scope.isFailing()
-                      ? now - scope.observedAt > FAILURE_MEMORY_NANOS
-                      : scope.queuedJobs == 0);
+          .removeIf(scope ->
+              scope.isFailing()
+                  ? now - scope.observedAt > FAILURE_MEMORY_NANOS
+                  : scope.queuedJobs == 0);
     }
   }
 

@@ -31,9 +31,8 @@ public final class HandlerManifest {
   public void update(StoreConnection runtime) throws SQLException {
     if (nextAt - System.nanoTime() <= 0) {
       List<String> all = registered.contracts().stream().map(WorkContract::name).toList();
-      runtime.execute(
-          c ->
-              leases.declareHandlers(c, all, registered.withCallback(), registered.lookupDelays()));
+      runtime.execute(c ->
+          leases.declareHandlers(c, all, registered.withCallback(), registered.lookupDelays()));
       nextAt = System.nanoTime() + INTERVAL_NANOS;
     }
   }

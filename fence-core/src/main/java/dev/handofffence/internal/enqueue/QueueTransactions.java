@@ -68,12 +68,11 @@ public record QueueTransactions(
    */
   public <T> T write(String operation, String scope, SqlFunction<T> change) {
     ScopeWrite<T> write = new ScopeWrite<>(context.store(), ScopeKey.of(scope), change);
-    return LockTimeouts.translate(
-        () ->
-            isActive()
-                ? join(operation, write::inSavepoint)
-                : AutocommitConnection.withAnyIsolation(
-                    context.database(), operation, write::inNewTransaction));
+    return LockTimeouts.translate(() ->
+        isActive()
+            ? join(operation, write::inSavepoint)
+            : AutocommitConnection.withAnyIsolation(
+                context.database(), operation, write::inNewTransaction));
   }
 
   /**

@@ -60,6 +60,7 @@ final class RequestTable {
 
   static final ArrayColumn<NewWork, String> ORDERING_KEY =
       column(WORK.ORDERING_KEY, job -> job.request().orderingKey().orElse(null));
+
   @SuppressWarnings("NullAway") // it loses @Nullable if a type argument is an array
   static final ArrayColumn<NewWork, byte[]> DESCRIPTION =
       column(WORK.DESCRIPTION, NewWork::description);

@@ -109,11 +109,10 @@ public final class CommitVerifier {
       Connection connection, Claim claim, HandoffDecision handoff) throws SQLException {
     try {
       return TransactionOutcomeSql.verify(connection, store, claim, handoff.handoffId())
-          .map(
-              permit ->
-                  permit == PermitState.admitted
-                      ? TransactionOutcome.COMMITTED
-                      : TransactionOutcome.UNKNOWN);
+          .map(permit ->
+              permit == PermitState.admitted
+                  ? TransactionOutcome.COMMITTED
+                  : TransactionOutcome.UNKNOWN);
     } catch (SQLException e) {
       if (READ_ONLY.equals(e.getSQLState())) {
         throw new FenceException(

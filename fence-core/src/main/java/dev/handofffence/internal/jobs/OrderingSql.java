@@ -108,12 +108,11 @@ public final class OrderingSql {
         .filter(change -> change.job().row().orderingKey != null)
         .filter(change -> change.job().isFinished() && !change.row().state.isTerminal())
         .sorted(Comparator.comparingLong(change -> change.job().row().orderingPosition))
-        .map(
-            change ->
-                new OrderedJob(
-                    change.job().identity().scopeKey(),
-                    Objects.requireNonNull(change.job().row().orderingKey),
-                    change.workId()))
+        .map(change ->
+            new OrderedJob(
+                change.job().identity().scopeKey(),
+                Objects.requireNonNull(change.job().row().orderingKey),
+                change.workId()))
         .toList();
   }
 

@@ -26,13 +26,10 @@ final class ReferenceCorrection {
     return ledger
         .reference()
         .filter(own -> !own.equals(correction.reference()))
-        .filter(
-            own ->
-                !any(ledger.reports().about(own), each -> each.source() != Fact.Source.SETTLEMENT))
-        .map(
-            own ->
-                Fact.reported(
-                    Fact.Kind.REJECTED, Fact.Source.OPERATOR, own, "wrong_reference", null));
+        .filter(own ->
+            !any(ledger.reports().about(own), each -> each.source() != Fact.Source.SETTLEMENT))
+        .map(own ->
+            Fact.reported(Fact.Kind.REJECTED, Fact.Source.OPERATOR, own, "wrong_reference", null));
   }
 
   /**

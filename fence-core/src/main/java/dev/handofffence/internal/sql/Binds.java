@@ -74,15 +74,16 @@ public final class Binds {
   void bind(PreparedStatement statement, int index, String name) throws SQLException {
     Object value = get(name);
     switch (value) {
-      case String _, Instant _ -> statement.setObject(index, typed(value.getClass(), value.toString()));
+      case String _, Instant _ ->
+          statement.setObject(index, typed(value.getClass(), value.toString()));
       case TypedNull typedNull -> statement.setObject(index, typed(typedNull.type, null));
       case Instant[] _, UUID[] _ -> {
-      String arrayType = "_" + typeName(value.getClass().getComponentType());
-      statement.setObject(index, typed(arrayType, literal((Object[]) value)));
+        String arrayType = "_" + typeName(value.getClass().getComponentType());
+        statement.setObject(index, typed(arrayType, literal((Object[]) value)));
       }
       case Object[] array -> {
-      String elementType = typeName(array.getClass().getComponentType());
-      statement.setArray(index, statement.getConnection().createArrayOf(elementType, array));
+        String elementType = typeName(array.getClass().getComponentType());
+        statement.setArray(index, statement.getConnection().createArrayOf(elementType, array));
       }
       default -> statement.setObject(index, value);
     }

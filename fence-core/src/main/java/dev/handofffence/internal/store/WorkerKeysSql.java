@@ -34,14 +34,13 @@ public final class WorkerKeysSql {
 
   public static List<Worker> read(Connection connection) throws SQLException {
     return RoundTrip.query(connection, READ)
-        .map(
-            row ->
-                new Worker(
-                    row.get(LIVE_WORKER.DISPLAY_NAME),
-                    new KeyIds(
-                        row.get(LIVE_WORKER.DIGEST_KEY_ID),
-                        row.get(LIVE_WORKER.KEY_ID),
-                        Set.of(row.get(LIVE_WORKER.DECRYPTION_KEY_IDS)))));
+        .map(row ->
+            new Worker(
+                row.get(LIVE_WORKER.DISPLAY_NAME),
+                new KeyIds(
+                    row.get(LIVE_WORKER.DIGEST_KEY_ID),
+                    row.get(LIVE_WORKER.KEY_ID),
+                    Set.of(row.get(LIVE_WORKER.DECRYPTION_KEY_IDS)))));
   }
 
   /**

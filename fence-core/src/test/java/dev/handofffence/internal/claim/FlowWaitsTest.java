@@ -80,9 +80,8 @@ class FlowWaitsTest {
         Stream.generate(UUID::randomUUID)
             .limit(5)
             .map(id -> new Claim("a", 1, id, 1, 1, id))
-            .map(
-                claim ->
-                    new ProviderResponse(claim, ProviderResponse.Kind.FAILED_UNREPEATABLE, null))
+            .map(claim ->
+                new ProviderResponse(claim, ProviderResponse.Kind.FAILED_UNREPEATABLE, null))
             .toList();
     failures.forEach(failure -> waits.observe(CHARGE, failure, 1));
     waits.refresh(1);

@@ -29,10 +29,9 @@ public final class Partitions {
                 .formatted(condition));
     return Stream.of(partitions.split(","))
         .map(partition -> partition.split(" "))
-        .map(
-            keys ->
-                new Partition(
-                    Long.parseLong(keys[0]), Long.parseLong(keys[1]), Short.parseShort(keys[2])))
+        .map(keys ->
+            new Partition(
+                Long.parseLong(keys[0]), Long.parseLong(keys[1]), Short.parseShort(keys[2])))
         .map(partition -> new PartitionCursor(partition, PartitionCursor.FIRST))
         .toList();
   }

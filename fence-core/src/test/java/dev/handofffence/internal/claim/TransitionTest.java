@@ -120,20 +120,18 @@ class TransitionTest {
       }
       claims.forEach(
           (testCase, claim) -> store.change("dispatch", claim.workId(), testCase.columnValues()));
-      claims.forEach(
-          (testCase, claim) -> {
-            if (testCase.isAmbiguous) {
-              addUnansweredRequest(claim);
-            }
-          });
+      claims.forEach((testCase, claim) -> {
+        if (testCase.isAmbiguous) {
+          addUnansweredRequest(claim);
+        }
+      });
       recorder.record(worker, exit, List.copyOf(claims.values()));
     }
 
     assertThat(claims)
-        .allSatisfy(
-            (testCase, claim) ->
-                assertThat(store.permits(claim.workId()) + " " + store.state(claim.workId()))
-                    .isEqualTo(expectedStates(testCase)));
+        .allSatisfy((testCase, claim) ->
+            assertThat(store.permits(claim.workId()) + " " + store.state(claim.workId()))
+                .isEqualTo(expectedStates(testCase)));
   }
 
   /** Adds the late report of an earlier attempt whose permit is gone. */
@@ -216,15 +214,9 @@ class TransitionTest {
     /** Returns all sixteen combinations of the flags. */
     static List<Case> all(Exit exit, ProviderSafety safety) {
       return IntStream.range(0, 16)
-          .mapToObj(
-              bits ->
-                  new Case(
-                      exit,
-                      safety,
-                      (bits & 1) != 0,
-                      (bits & 2) != 0,
-                      (bits & 4) != 0,
-                      (bits & 8) != 0))
+          .mapToObj(bits ->
+              new Case(
+                  exit, safety, (bits & 1) != 0, (bits & 2) != 0, (bits & 4) != 0, (bits & 8) != 0))
           .toList();
     }
 

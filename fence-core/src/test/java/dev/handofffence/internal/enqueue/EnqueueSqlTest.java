@@ -137,11 +137,10 @@ class EnqueueSqlTest {
       Map<String, Integer> largeStorePages = pages(connection, "many");
 
       assertThat(largeStorePages)
-          .allSatisfy(
-              (batch, pages) ->
-                  assertThat(pages)
-                      .as(batch)
-                      .isLessThanOrEqualTo(2 * smallStorePages.getOrDefault(batch, 0) + 50));
+          .allSatisfy((batch, pages) ->
+              assertThat(pages)
+                  .as(batch)
+                  .isLessThanOrEqualTo(2 * smallStorePages.getOrDefault(batch, 0) + 50));
     }
   }
 

@@ -75,16 +75,15 @@ class DeadlockPairTest extends HandoffFixture {
     CountDownLatch inCallback = new CountDownLatch(1);
     CountDownLatch otherWaits = new CountDownLatch(1);
     var first =
-        Background.start(
-            () ->
-                work.handOff(
-                    fenceFirst.connection(),
-                    (tx, token) -> {
-                      inCallback.countDown();
-                      otherWaits.await();
-                      return authorizeAndRecord(tx, "send");
-                    },
-                    CancellationToken.none()));
+        Background.start(() ->
+            work.handOff(
+                fenceFirst.connection(),
+                (tx, token) -> {
+                  inCallback.countDown();
+                  otherWaits.await();
+                  return authorizeAndRecord(tx, "send");
+                },
+                CancellationToken.none()));
     inCallback.await();
     var other = Background.start(() -> handOff(applicationFirst));
     Waits.untilBlockedBy(database, fenceBackend);
@@ -140,14 +139,13 @@ class DeadlockPairTest extends HandoffFixture {
     // A fence does not allow concurrent calls, so create a new invocation with its own fence.
     Invocation invocation = Invocations.of(database, job);
     return invocation
-        .run(
-            () ->
-                invocation
-                    .fence()
-                    .execute(
-                        session.connection(),
-                        (tx, token) -> authorizeAndRecord(tx, "send"),
-                        CancellationToken.none()))
+        .run(() ->
+            invocation
+                .fence()
+                .execute(
+                    session.connection(),
+                    (tx, token) -> authorizeAndRecord(tx, "send"),
+                    CancellationToken.none()))
         .orElseThrow()
         .handoffPrepared();
   }

@@ -33,13 +33,12 @@ class InvocationBinderTest {
   }
 
   private static void assertRejected(Lookup caller) {
-    assertThatThrownBy(
-            () ->
-                InvocationBinder.open(
-                    caller,
-                    STORE,
-                    FenceSettings.of(new PGSimpleDataSource(), Set.of()),
-                    new CommitVerifier(new PGSimpleDataSource(), STORE)))
+    assertThatThrownBy(() ->
+            InvocationBinder.open(
+                caller,
+                STORE,
+                FenceSettings.of(new PGSimpleDataSource(), Set.of()),
+                new CommitVerifier(new PGSimpleDataSource(), STORE)))
         .isInstanceOf(IllegalCallerException.class);
   }
 }

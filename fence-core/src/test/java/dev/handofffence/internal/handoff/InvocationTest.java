@@ -27,12 +27,11 @@ class InvocationTest extends HandoffFixture {
   @Test
   void fence_isInactiveOnceTheWorkerHasEndedTheInvocation() throws Exception {
     Invocation invocation = Invocations.of(database, work);
-    invocation.run(
-        () -> {
-          invocation.end();
-          assertInactive(invocation.fence());
-          return true;
-        });
+    invocation.run(() -> {
+      invocation.end();
+      assertInactive(invocation.fence());
+      return true;
+    });
   }
 
   @Test
@@ -48,17 +47,16 @@ class InvocationTest extends HandoffFixture {
     mark(caller.connection(), "ended");
     Invocation invocation = Invocations.of(database, work);
     OperationResult<HandoffResult> result =
-        invocation.run(
-            () ->
-                invocation
-                    .fence()
-                    .execute(
-                        caller.connection(),
-                        (tx, token) -> {
-                          invocation.end();
-                          return record(tx, "ended");
-                        },
-                        CancellationToken.none()));
+        invocation.run(() ->
+            invocation
+                .fence()
+                .execute(
+                    caller.connection(),
+                    (tx, token) -> {
+                      invocation.end();
+                      return record(tx, "ended");
+                    },
+                    CancellationToken.none()));
 
     assertThat(result).isEqualTo(OperationResult.failure(Problem.NO_LIVE_INVOCATION));
     assertAllLocked();

@@ -45,12 +45,9 @@ class ConnectionModesTest {
                 assertThat(e.detail().orElseThrow()).contains(firstOption);
               });
     }
-    assertThatThrownBy(
-            () ->
-                AutocommitConnection.with(
-                    database.runtimeWith(options.split(" ", -1)),
-                    "A test",
-                    connection -> connection))
+    assertThatThrownBy(() ->
+            AutocommitConnection.with(
+                database.runtimeWith(options.split(" ", -1)), "A test", connection -> connection))
         .isInstanceOf(FenceException.class)
         .hasMessageContaining("DUR101")
         .hasMessageContaining(firstOption);

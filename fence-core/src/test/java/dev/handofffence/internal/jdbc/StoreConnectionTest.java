@@ -60,12 +60,11 @@ class StoreConnectionTest {
       StoreConnection connection = StoreConnection.holdingLocks(pool, 7);
       connection.open();
       CompletableFuture<Socket> locked = new CompletableFuture<>();
-      network.onRequest(
-          link -> {
-            if (Network.isCalledBy("SessionLockSql.unlock") && locked.complete(link)) {
-              throw new OutOfMemoryError("Java heap space");
-            }
-          });
+      network.onRequest(link -> {
+        if (Network.isCalledBy("SessionLockSql.unlock") && locked.complete(link)) {
+          throw new OutOfMemoryError("Java heap space");
+        }
+      });
 
       assertThatThrownBy(connection::close).isInstanceOf(OutOfMemoryError.class);
 
@@ -74,13 +73,12 @@ class StoreConnectionTest {
   }
 
   private static int backendPid(StoreConnection connection) throws SQLException {
-    return connection.execute(
-        c -> {
-          try (var statement = c.createStatement();
-              var row = statement.executeQuery("SELECT pg_backend_pid()")) {
-            row.next();
-            return row.getInt(1);
-          }
-        });
+    return connection.execute(c -> {
+      try (var statement = c.createStatement();
+          var row = statement.executeQuery("SELECT pg_backend_pid()")) {
+        row.next();
+        return row.getInt(1);
+      }
+    });
   }
 }

@@ -92,11 +92,10 @@ final class BookedOperator {
     String shown = isPending ? open : history.scenario.answer("reference");
     Optional<Payment> named =
         history.books.payments.stream()
-            .filter(
-                each ->
-                    shown.equals("none")
-                        ? history.scenario.job().hasReference(each.id)
-                        : each.id.equals(shown))
+            .filter(each ->
+                shown.equals("none")
+                    ? history.scenario.job().hasReference(each.id)
+                    : each.id.equals(shown))
             .findFirst();
     if (named.isPresent() && (isPending || choosesToName(named.get(), "narrow"))) {
       return named.get().report();

@@ -174,11 +174,10 @@ final class Chaos {
   private void disableScope() {
     String scope = context.randomScope(random);
     try {
-      Retries.retry(
-          () -> {
-            context.disable(scope, TIMEOUT);
-            return true;
-          });
+      Retries.retry(() -> {
+        context.disable(scope, TIMEOUT);
+        return true;
+      });
       context.scopes.remove(scope);
       context.addScope();
     } catch (FenceException e) {
@@ -226,15 +225,12 @@ final class Chaos {
     try {
       // A call whose response was lost may have rotated the epoch, so check before retrying.
       UUID next =
-          Retries.retry(
-              () ->
-                  store
-                      .epoch()
-                      .filter(epoch -> !epoch.equals(active))
-                      .orElseGet(
-                          () ->
-                              store.forceEpochRotation(
-                                  AuditInfo.reason(reason).actor("chaos"), TIMEOUT)));
+          Retries.retry(() ->
+              store
+                  .epoch()
+                  .filter(epoch -> !epoch.equals(active))
+                  .orElseGet(() ->
+                      store.forceEpochRotation(AuditInfo.reason(reason).actor("chaos"), TIMEOUT)));
       context.enterEpoch(new StoreIdentity(Retries.retry(store::storeId), next));
       return true;
     } catch (FenceException e) {

@@ -40,14 +40,13 @@ record ErraticBatch(ErraticExecutor single) {
   private Optional<String> authorize(DSLContext tx, Work<String, String> job) {
     var work = (WorkContext<String, String>) job;
     ProviderClient provider = single.provider();
-    return tx.connectionResult(
-        connection -> {
-          String startedAt = provider.begin(work);
-          single.faults().failOneIn(50);
-          ErraticExecutor.randomDelay(randomOf(startedAt), 50);
-          Ledger.prepare(connection, work, provider.worker(work), ProviderSafety.IDEMPOTENT);
-          return Optional.of(startedAt);
-        });
+    return tx.connectionResult(connection -> {
+      String startedAt = provider.begin(work);
+      single.faults().failOneIn(50);
+      ErraticExecutor.randomDelay(randomOf(startedAt), 50);
+      Ledger.prepare(connection, work, provider.worker(work), ProviderSafety.IDEMPOTENT);
+      return Optional.of(startedAt);
+    });
   }
 
   private Function<Work<String, String>, WorkExit<String>> upload(

@@ -91,10 +91,8 @@ final class SoakWorker {
         .register(
             Arrays.stream(ProviderSafety.values())
                 .map(safety -> SoakContracts.testContract(safety, deployment))
-                .map(
-                    contract ->
-                        new ErraticExecutor(contract, application, provider, faults, seed)
-                            .definition())
+                .map(contract ->
+                    new ErraticExecutor(contract, application, provider, faults, seed).definition())
                 .toArray(WorkDefinition<?, ?>[]::new));
   }
 

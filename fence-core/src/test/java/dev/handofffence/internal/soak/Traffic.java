@@ -58,19 +58,17 @@ final class Traffic {
 
   /** A contract with batches has the default circuit, whose cooldown would take up the run. */
   static void endCooldownOfBatches(SoakContext context) {
-    Retries.retry(
-        () -> {
-          context.database.execute(
-              "UPDATE durable.provider_state SET open_until = now() WHERE open_until > now() AND provider = '%s'"
-                  .formatted(SoakContracts.BATCH));
-          return true;
-        });
+    Retries.retry(() -> {
+      context.database.execute(
+          "UPDATE durable.provider_state SET open_until = now() WHERE open_until > now() AND provider = '%s'"
+              .formatted(SoakContracts.BATCH));
+      return true;
+    });
   }
 
   private int unfinishedJobs() {
-    return Retries.retry(
-        () ->
-            Integer.parseInt(context.database.queryValue("SELECT count(*) FROM durable.dispatch")));
+    return Retries.retry(() ->
+        Integer.parseInt(context.database.queryValue("SELECT count(*) FROM durable.dispatch")));
   }
 
   private WorkRequest<String, String> request() {

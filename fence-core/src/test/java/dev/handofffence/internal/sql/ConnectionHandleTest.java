@@ -57,10 +57,9 @@ class ConnectionHandleTest {
   @Test
   void wrapperThatThrowsAnUncheckedException_isLeftAlone() {
     Connection released =
-        wrapper(
-            () -> {
-              throw new IllegalStateException("released");
-            });
+        wrapper(() -> {
+          throw new IllegalStateException("released");
+        });
 
     useEveryMethod(new ConnectionHandle(released, released));
 

@@ -60,9 +60,8 @@ class KeyLookupPlansTest {
     Map<String, PlanRecorder.Plan> plans = recorder.drain();
     assertThat(plans).containsKeys("FindJobSql.FIND", "NotInsertedSql.QUERY");
     assertThat(plans)
-        .allSatisfy(
-            (name, plan) ->
-                assertThat(plan.buffers()).as(name).isLessThanOrEqualTo(MAX_BUFFERS_PER_SCAN));
+        .allSatisfy((name, plan) ->
+            assertThat(plan.buffers()).as(name).isLessThanOrEqualTo(MAX_BUFFERS_PER_SCAN));
     // A sort that is disabled but unavoidable costs ten billion, which would cause JIT compilation.
     assertThat(plans)
         .extractingByKeys("FindJobSql.FIND", "NotInsertedSql.QUERY")

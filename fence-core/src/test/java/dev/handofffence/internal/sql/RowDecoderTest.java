@@ -91,10 +91,8 @@ class RowDecoderTest {
             values(SQLDataType.BIGINT.array(), "bigint[]", "{1,NULL}"),
             values(SQLDataType.UUID.array(), "uuid[]", "{f81d4fae-7dec-11d0-a765-00a0c91e6bf6}"))
         .flatMap(fields -> fields)
-        .flatMap(
-            value ->
-                IntStream.of(AS_TEXT, AS_BINARY)
-                    .mapToObj(transfer -> Arguments.of(value, transfer)));
+        .flatMap(value ->
+            IntStream.of(AS_TEXT, AS_BINARY).mapToObj(transfer -> Arguments.of(value, transfer)));
   }
 
   private static Stream<Field<?>> values(DataType<?> type, String sqlType, String... texts) {
@@ -212,10 +210,8 @@ class RowDecoderTest {
   void wrongColumnCount_isRejected() {
     Field<Integer> one = inline(1);
 
-    assertThatThrownBy(
-            () ->
-                queryAll(
-                    List.of(one, one), AS_TEXT, rows -> new RowDecoder(List.of(one)).decode(rows)))
+    assertThatThrownBy(() ->
+            queryAll(List.of(one, one), AS_TEXT, rows -> new RowDecoder(List.of(one)).decode(rows)))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("Expected the columns [1], but found 2 columns");
   }

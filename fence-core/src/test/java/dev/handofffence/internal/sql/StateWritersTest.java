@@ -37,12 +37,11 @@ class StateWritersTest {
   void statements_thatWriteTheState_areEnqueueClaimFastPathAndJobSql() throws Exception {
     Set<String> writers = new TreeSet<>();
     SqlSnapshotTest.namesByText()
-        .forEach(
-            (sql, name) -> {
-              if (writesState(sql)) {
-                writers.add(name.substring(0, name.indexOf('.')));
-              }
-            });
+        .forEach((sql, name) -> {
+          if (writesState(sql)) {
+            writers.add(name.substring(0, name.indexOf('.')));
+          }
+        });
 
     assertThat(writers)
         .containsExactlyInAnyOrder(
@@ -73,13 +72,11 @@ class StateWritersTest {
     names.values().removeIf(name -> !name.startsWith("JobSql."));
 
     assertThat(names.keySet()).anyMatch(sql -> sql.contains("provider_safety"));
-    names.forEach(
-        (sql, name) ->
-            assertThat(normalize(sql))
-                .as(name)
-                .doesNotContainPattern("\\b(?:where|on|having|case|filter)\\b.*_safety")
-                .doesNotContainPattern(
-                    "idempotent|provider_keyed|reconcile_before|manual_resolution"));
+    names.forEach((sql, name) ->
+        assertThat(normalize(sql))
+            .as(name)
+            .doesNotContainPattern("\\b(?:where|on|having|case|filter)\\b.*_safety")
+            .doesNotContainPattern("idempotent|provider_keyed|reconcile_before|manual_resolution"));
   }
 
   @ParameterizedTest

@@ -105,9 +105,8 @@ class TimeLimitsTest {
     return Pattern.compile(pattern)
         .matcher(definition)
         .results()
-        .map(
-            match ->
-                database.queryValue("SELECT extract(epoch FROM interval '" + match.group(1) + "')"))
+        .map(match ->
+            database.queryValue("SELECT extract(epoch FROM interval '" + match.group(1) + "')"))
         .map(seconds -> Duration.parse("PT" + seconds + "S"))
         .toList();
   }

@@ -47,9 +47,9 @@ final class Chart {
         body.append(
             Report.format(
                 """
-            <g transform="translate(%d %d)"><text x="%d">%s</text>
-            <rect y="-12" width="%.0f" height="15" fill="%s"/><text x="%.0f" dx="6">%,.0f</text></g>
-            """,
+                <g transform="translate(%d %d)"><text x="%d">%s</text>
+                <rect y="-12" width="%.0f" height="15" fill="%s"/><text x="%.0f" dx="6">%,.0f</text></g>
+                """,
                 barStart,
                 y,
                 -labelWidth,

@@ -125,15 +125,15 @@ final class Database implements AutoCloseable {
     DSL.using(superuser(name), SQLDialect.POSTGRES)
         .execute(
             """
-        TRUNCATE orders, ledger, scheduled_tasks; -- Citus needs its triggers for this
-        SET session_replication_role = replica;
-        DO $$ BEGIN EXECUTE (
-          SELECT 'TRUNCATE ' || string_agg(c.oid::regclass::text, ', ')
-          FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid
-          WHERE c.relkind = 'r' AND a.attname = 'work_id');
-        END $$;
-        DELETE FROM durable.scope WHERE scope_id <> 'default'
-        """);
+            TRUNCATE orders, ledger, scheduled_tasks; -- Citus needs its triggers for this
+            SET session_replication_role = replica;
+            DO $$ BEGIN EXECUTE (
+              SELECT 'TRUNCATE ' || string_agg(c.oid::regclass::text, ', ')
+              FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid
+              WHERE c.relkind = 'r' AND a.attname = 'work_id');
+            END $$;
+            DELETE FROM durable.scope WHERE scope_id <> 'default'
+            """);
   }
 
   String describe() {

@@ -71,12 +71,11 @@ public final class DbosQueue implements JobQueue {
 
   @Override
   public void enqueueAll(List<Integer> orders) {
-    shop.inTransaction(
-        connection -> {
-          for (int order : orders) {
-            enqueue(connection, order);
-          }
-        });
+    shop.inTransaction(connection -> {
+      for (int order : orders) {
+        enqueue(connection, order);
+      }
+    });
   }
 
   @Override

@@ -54,63 +54,63 @@ final class History {
    */
   static String deadJobs(int jobs, int perSecond) {
     return """
-        INSERT INTO durable.dispatch (due_at, scope_key, contract_key, work_id, state, leased_at, lease_expires_at, lease_owner)
-        SELECT at, scope_key, contract_key, durable.first_id_at(at), state, leased_at, leased_at + interval '30 s', lease_owner
-        FROM (SELECT * FROM durable.work LIMIT 1) w, generate_series(1, 2 * %1$d) n,
-          LATERAL (SELECT now() - interval '1 minute' - (2 * %1$d - n) * interval '500 ms' / %2$d AS at) t,
-          LATERAL (
-            SELECT 'ready'::durable.dispatch_state, NULL, NULL WHERE mod(n, 2) = 1
-            UNION ALL SELECT 'leased', at, w.work_id WHERE mod(n, 2) = 0) v (state, leased_at, lease_owner)
-        ORDER BY (n - 1) / 400, mod((n - 1) / 2 + (n - 1) / 16, 2), n;
-        WITH done AS (DELETE FROM durable.dispatch RETURNING *)
-        INSERT INTO durable.completion_event (due_at, scope_key, contract_key, revision, attempts, work_id)
-        SELECT due_at, scope_key, contract_key, 3, 1, work_id FROM done WHERE state = 'leased' ORDER BY due_at;
-        DELETE FROM durable.completion_event
-        """
+    INSERT INTO durable.dispatch (due_at, scope_key, contract_key, work_id, state, leased_at, lease_expires_at, lease_owner)
+    SELECT at, scope_key, contract_key, durable.first_id_at(at), state, leased_at, leased_at + interval '30 s', lease_owner
+    FROM (SELECT * FROM durable.work LIMIT 1) w, generate_series(1, 2 * %1$d) n,
+      LATERAL (SELECT now() - interval '1 minute' - (2 * %1$d - n) * interval '500 ms' / %2$d AS at) t,
+      LATERAL (
+        SELECT 'ready'::durable.dispatch_state, NULL, NULL WHERE mod(n, 2) = 1
+        UNION ALL SELECT 'leased', at, w.work_id WHERE mod(n, 2) = 0) v (state, leased_at, lease_owner)
+    ORDER BY (n - 1) / 400, mod((n - 1) / 2 + (n - 1) / 16, 2), n;
+    WITH done AS (DELETE FROM durable.dispatch RETURNING *)
+    INSERT INTO durable.completion_event (due_at, scope_key, contract_key, revision, attempts, work_id)
+    SELECT due_at, scope_key, contract_key, 3, 1, work_id FROM done WHERE state = 'leased' ORDER BY due_at;
+    DELETE FROM durable.completion_event
+    """
         .formatted(jobs, perSecond);
   }
 
   /** Like {@link #deadJobs}, for db-scheduler: a waiting and a picked version of each task. */
   static String deadTasks(int tasks, int perSecond) {
     return """
-        INSERT INTO scheduled_tasks (task_name, task_instance, task_data, execution_time, picked, last_heartbeat, version)
-        SELECT 'charge', 'old-' || n, repeat('x', 13)::bytea, at, mod(n, 2) = 0, CASE WHEN mod(n, 2) = 0 THEN at END, 1
-        FROM generate_series(1, 2 * %1$d) n,
-          LATERAL (SELECT now() - interval '1 minute' - (%1$d - (n - 1) / 2) * interval '1 s' / %2$d AS at) t
-        ORDER BY (n - 1) / 400, mod((n - 1) / 2 + (n - 1) / 16, 2), n;
-        DELETE FROM scheduled_tasks
-        """
+    INSERT INTO scheduled_tasks (task_name, task_instance, task_data, execution_time, picked, last_heartbeat, version)
+    SELECT 'charge', 'old-' || n, repeat('x', 13)::bytea, at, mod(n, 2) = 0, CASE WHEN mod(n, 2) = 0 THEN at END, 1
+    FROM generate_series(1, 2 * %1$d) n,
+      LATERAL (SELECT now() - interval '1 minute' - (%1$d - (n - 1) / 2) * interval '1 s' / %2$d AS at) t
+    ORDER BY (n - 1) / 400, mod((n - 1) / 2 + (n - 1) / 16, 2), n;
+    DELETE FROM scheduled_tasks
+    """
         .formatted(tasks, perSecond);
   }
 
   /** Like {@link #ANALYZE_BUSY_JOBS}, for db-scheduler and any number of waiting tasks. */
   static String analyzeBusyTasks(int waiting) {
     return """
-        INSERT INTO scheduled_tasks (task_name, task_instance, execution_time, picked, last_heartbeat, version)
-        SELECT 'charge', 'busy-' || n, clock_timestamp(), n <= 10, CASE WHEN n <= 10 THEN now() END, 1
-        FROM generate_series(1, 10 + %d) n;
-        ANALYZE scheduled_tasks;
-        DELETE FROM scheduled_tasks
-        """
+    INSERT INTO scheduled_tasks (task_name, task_instance, execution_time, picked, last_heartbeat, version)
+    SELECT 'charge', 'busy-' || n, clock_timestamp(), n <= 10, CASE WHEN n <= 10 THEN now() END, 1
+    FROM generate_series(1, 10 + %d) n;
+    ANALYZE scheduled_tasks;
+    DELETE FROM scheduled_tasks
+    """
         .formatted(waiting);
   }
 
   /** Adds succeeded jobs with random keys, spread over the last 32 days. */
   static String finishedJobs(int jobs) {
     return """
-        CREATE TEMPORARY TABLE past AS
-        SELECT at, (left(replace(durable.first_id_at(at)::text, '-', ''), 12) || left(md5(n::text), 20))::uuid AS id
-        FROM generate_series(1, %1$d) n, LATERAL (SELECT now() - interval '32 days' * (1 - n / (%1$d + 1.0)) AS at) t;
-        INSERT INTO durable.work (enqueued_at, scope_key, contract_key, work_id, fingerprint, contract_name, idempotency_key, payload)
-        SELECT at, scope_key, contract_key, id, fingerprint, contract_name, gen_random_uuid(), payload
-        FROM past, (SELECT * FROM durable.work LIMIT 1) w;
-        INSERT INTO durable.permit (granted_at, ended_at, scope_key, lease_generation, attempt, epoch_no, state, work_id, lease_owner, result)
-        SELECT at, at, scope_key, 1, 1, epoch_no, state, id, lease_owner, result
-        FROM past, (SELECT * FROM durable.permit WHERE state = 'applied' LIMIT 1) p;
-        INSERT INTO durable.handoff (recorded_at, scope_key, handoff_id, lease_generation, work_id)
-        SELECT at, scope_key, handoff_id, 1, id FROM past, (SELECT * FROM durable.handoff LIMIT 1) h;
-        ANALYZE
-        """
+    CREATE TEMPORARY TABLE past AS
+    SELECT at, (left(replace(durable.first_id_at(at)::text, '-', ''), 12) || left(md5(n::text), 20))::uuid AS id
+    FROM generate_series(1, %1$d) n, LATERAL (SELECT now() - interval '32 days' * (1 - n / (%1$d + 1.0)) AS at) t;
+    INSERT INTO durable.work (enqueued_at, scope_key, contract_key, work_id, fingerprint, contract_name, idempotency_key, payload)
+    SELECT at, scope_key, contract_key, id, fingerprint, contract_name, gen_random_uuid(), payload
+    FROM past, (SELECT * FROM durable.work LIMIT 1) w;
+    INSERT INTO durable.permit (granted_at, ended_at, scope_key, lease_generation, attempt, epoch_no, state, work_id, lease_owner, result)
+    SELECT at, at, scope_key, 1, 1, epoch_no, state, id, lease_owner, result
+    FROM past, (SELECT * FROM durable.permit WHERE state = 'applied' LIMIT 1) p;
+    INSERT INTO durable.handoff (recorded_at, scope_key, handoff_id, lease_generation, work_id)
+    SELECT at, scope_key, handoff_id, 1, id FROM past, (SELECT * FROM durable.handoff LIMIT 1) h;
+    ANALYZE
+    """
         .formatted(jobs);
   }
 }

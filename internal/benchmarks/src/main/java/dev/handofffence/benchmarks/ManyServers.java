@@ -112,10 +112,8 @@ final class ManyServers implements AutoCloseable {
       placeOrders(stores, warmUp, payments, round);
       List<Double> cpuMillis =
           IntStream.range(0, servers)
-              .mapToObj(
-                  i ->
-                      (monitors.get(i).serverCpuMillis() - before[i])
-                          / (databasesOnEach * payments))
+              .mapToObj(i ->
+                  (monitors.get(i).serverCpuMillis() - before[i]) / (databasesOnEach * payments))
               .toList();
       stores.forEach(store -> store.shop().verify(warmUp + payments));
       return new Result(cpuMillis);
@@ -169,7 +167,8 @@ final class ManyServers implements AutoCloseable {
         new StringBuilder(
             """
             | Servers | Databases on each | Server 1 CPU (ms/payment) | Server 2 | Server 3 | Cores used on the busiest server |
-            | ---: | ---: | ---: | ---: | ---: | ---: |""");
+            | ---: | ---: | ---: | ---: | ---: | ---: |\
+            """);
     for (int servers = 1; servers <= MAX_SERVERS; servers++) {
       table.append(Report.format("\n| %d | %d |", servers, DATABASES / servers));
       for (int i = 0; i < servers; i++) {

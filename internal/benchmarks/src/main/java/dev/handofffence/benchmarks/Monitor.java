@@ -67,15 +67,14 @@ final class Monitor implements AutoCloseable {
   /** Runs a query as an index scan in the order of its index, and counts its buffer accesses. */
   double countBuffersOfScan(String query) {
     String plan =
-        db.transactionResult(
-            tx -> {
-              for (String method : List.of("seqscan", "bitmapscan", "sort", "incremental_sort")) {
-                tx.dsl().execute("SET LOCAL enable_" + method + " = off");
-              }
-              return tx.dsl()
-                  .fetchSingle("EXPLAIN (ANALYZE, BUFFERS, FORMAT JSON) " + query)
-                  .get(0, String.class);
-            });
+        db.transactionResult(tx -> {
+          for (String method : List.of("seqscan", "bitmapscan", "sort", "incremental_sort")) {
+            tx.dsl().execute("SET LOCAL enable_" + method + " = off");
+          }
+          return tx.dsl()
+              .fetchSingle("EXPLAIN (ANALYZE, BUFFERS, FORMAT JSON) " + query)
+              .get(0, String.class);
+        });
     return db.fetchSingle(
             """
             SELECT (plan ->> 'Shared Hit Blocks')::int + (plan ->> 'Shared Read Blocks')::int

@@ -66,12 +66,11 @@ public final class OutboxQueue implements JobQueue {
   /** The outbox manages the transaction. The hook runs before the one that submits the task. */
   @Override
   public void checkout(Shop shop, int order) throws SQLException {
-    transactions.inTransactionThrows(
-        tx -> {
-          tx.addPostCommitHook(() -> shop.orderCommitted(order));
-          shop.insertOrder(tx.connection(), order);
-          enqueue(tx.connection(), order);
-        });
+    transactions.inTransactionThrows(tx -> {
+      tx.addPostCommitHook(() -> shop.orderCommitted(order));
+      shop.insertOrder(tx.connection(), order);
+      enqueue(tx.connection(), order);
+    });
   }
 
   /** Works only in a transaction of the outbox, which it finds through the current thread. */
@@ -83,12 +82,11 @@ public final class OutboxQueue implements JobQueue {
   @Override
   public void enqueueAll(List<Integer> orders) {
     try {
-      transactions.inTransactionThrows(
-          tx -> {
-            for (int order : orders) {
-              enqueue(tx.connection(), order);
-            }
-          });
+      transactions.inTransactionThrows(tx -> {
+        for (int order : orders) {
+          enqueue(tx.connection(), order);
+        }
+      });
     } catch (SQLException e) {
       throw new IllegalStateException(e);
     }

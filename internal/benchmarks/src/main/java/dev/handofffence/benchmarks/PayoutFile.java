@@ -153,11 +153,10 @@ final class PayoutFile {
     WorkDefinition<Integer, Void> mail =
         WorkDefinition.of(MAIL)
             .alwaysAuthorized()
-            .send(
-                job -> {
-                  mails.release();
-                  return Outcome.applied(null);
-                });
+            .send(job -> {
+              mails.release();
+              return Outcome.applied(null);
+            });
     double cpuBefore = monitor.serverCpuMillis();
     long start = System.nanoTime();
     long longestMail = 0;

@@ -108,16 +108,15 @@ final class PeerDelay implements AutoCloseable {
     placeOrders(0, warmUp, 10 * PAYMENTS_PER_SECOND);
     placeOrders(warmUp, payments, PAYMENTS_PER_SECOND);
     Map<Entrant, double[]> delays = new EnumMap<>(Entrant.class);
-    lanes.forEach(
-        (entrant, lane) -> {
-          lane.shop.verify(warmUp + payments);
-          delays.put(
-              entrant,
-              IntStream.range(warmUp, warmUp + payments)
-                  .mapToDouble(i -> (lane.chargedAt.get(i) - lane.committedAt.get(i)) / 1e6)
-                  .sorted()
-                  .toArray());
-        });
+    lanes.forEach((entrant, lane) -> {
+      lane.shop.verify(warmUp + payments);
+      delays.put(
+          entrant,
+          IntStream.range(warmUp, warmUp + payments)
+              .mapToDouble(i -> (lane.chargedAt.get(i) - lane.committedAt.get(i)) / 1e6)
+              .sorted()
+              .toArray());
+    });
     return delays;
   }
 
@@ -135,14 +134,13 @@ final class PeerDelay implements AutoCloseable {
       for (Lane lane : lanes.values()) {
         long start = now + TimeUnit.MILLISECONDS.toNanos(47L * customers.size());
         customers.add(
-            threads.submit(
-                () -> {
-                  for (int i = 0; i < count; i++) {
-                    Shop.sleepUntil(start + (long) offsets[i]);
-                    lane.queue.checkout(lane.shop, first + i);
-                  }
-                  return null;
-                }));
+            threads.submit(() -> {
+              for (int i = 0; i < count; i++) {
+                Shop.sleepUntil(start + (long) offsets[i]);
+                lane.queue.checkout(lane.shop, first + i);
+              }
+              return null;
+            }));
       }
       for (Future<?> customer : customers) {
         customer.get();
@@ -159,12 +157,11 @@ final class PeerDelay implements AutoCloseable {
   static String table(Map<Entrant, double[]> sortedDelays) {
     var table =
         new StringBuilder("| Library | Median delay (ms) | p99 (ms) |\n| --- | ---: | ---: |");
-    sortedDelays.forEach(
-        (entrant, millis) ->
-            table.append(
-                Report.format(
-                    "\n| %s | %,.1f | %,.1f |",
-                    entrant.title, Report.median(millis), ScenarioTrials.p99(millis))));
+    sortedDelays.forEach((entrant, millis) ->
+        table.append(
+            Report.format(
+                "\n| %s | %,.1f | %,.1f |",
+                entrant.title, Report.median(millis), ScenarioTrials.p99(millis))));
     return table.toString();
   }
 

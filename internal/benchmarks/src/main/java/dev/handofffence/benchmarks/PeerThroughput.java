@@ -113,7 +113,8 @@ final class PeerThroughput {
         new StringBuilder(
             """
             | Library | Jobs/s | Relative to db-scheduler | Range | p99 (ms) | JVM CPU (ms/job) | Server CPU (ms/job) | Statements/job |
-            | --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: |""");
+            | --- | ---: | ---: | ---: | ---: | ---: | ---: | ---: |\
+            """);
     for (Entrant entrant : Entrant.values()) {
       double[] ratios =
           rounds.stream()

@@ -131,9 +131,9 @@ final class Report {
     var table =
         new StringBuilder(
             """
-        | Workload | Library | Jobs/s | p99 (ms) | JVM CPU (ms/job) | %s CPU (ms/job) | Statements/job | Peak heap (MB) |
-        | --- | --- | ---: | ---: | ---: | ---: | ---: | ---: |
-        """
+            | Workload | Library | Jobs/s | p99 (ms) | JVM CPU (ms/job) | %s CPU (ms/job) | Statements/job | Peak heap (MB) |
+            | --- | --- | ---: | ---: | ---: | ---: | ---: | ---: |
+            """
                 .formatted(server));
     for (Workload workload : rounds.keySet()) {
       for (Library library : workload.libraries()) {

@@ -79,28 +79,28 @@ final class ScenarioTrials implements AutoCloseable {
     } finally {
       endTrial();
     }
-switch (scenario.kind) {
-case OLD_SNAPSHOT -> {
-      holdSnapshot();
-      monitor.execute(History.deadJobs(scaled(360_000), 5));
-}
-case LONG_REPORT -> {
-      holdSnapshot();
-      int jobs = scaled(3_600 * LONG_REPORT_RATE);
-      if (contender.isFence()) {
-        monitor.execute(History.deadJobs(jobs, LONG_REPORT_RATE));
-        monitor.execute(History.ANALYZE_BUSY_JOBS);
-      } else {
-        // On average, the orders of half a polling interval are waiting.
-        int usual = LONG_REPORT_RATE * DB_SCHEDULER_POLL_SECONDS / 2;
-        int waiting = contender == Contender.BEST_CASE_DB_SCHEDULER ? 5 : usual;
-        monitor.execute(History.deadTasks(jobs, LONG_REPORT_RATE));
-        monitor.execute(History.analyzeBusyTasks(waiting));
+    switch (scenario.kind) {
+      case OLD_SNAPSHOT -> {
+        holdSnapshot();
+        monitor.execute(History.deadJobs(scaled(360_000), 5));
       }
-}
-case AGED -> monitor.execute(History.finishedJobs(scaled(300_000)));
-default -> {}
-}
+      case LONG_REPORT -> {
+        holdSnapshot();
+        int jobs = scaled(3_600 * LONG_REPORT_RATE);
+        if (contender.isFence()) {
+          monitor.execute(History.deadJobs(jobs, LONG_REPORT_RATE));
+          monitor.execute(History.ANALYZE_BUSY_JOBS);
+        } else {
+          // On average, the orders of half a polling interval are waiting.
+          int usual = LONG_REPORT_RATE * DB_SCHEDULER_POLL_SECONDS / 2;
+          int waiting = contender == Contender.BEST_CASE_DB_SCHEDULER ? 5 : usual;
+          monitor.execute(History.deadTasks(jobs, LONG_REPORT_RATE));
+          monitor.execute(History.analyzeBusyTasks(waiting));
+        }
+      }
+      case AGED -> monitor.execute(History.finishedJobs(scaled(300_000)));
+      default -> {}
+    }
   }
 
   private void holdSnapshot() throws SQLException {
@@ -251,9 +251,8 @@ default -> {}
     Queue<Double> waits = new ConcurrentLinkedQueue<>();
     for (int i = 0; i < 3; i++) {
       Shop shop = shop(Workload.PAYMENT, WORKER_POOL_SIZE);
-      shop.onCharge(
-          order ->
-              waits.add((System.nanoTime() - Objects.requireNonNull(placedAt.get(order))) / 1e6));
+      shop.onCharge(order ->
+          waits.add((System.nanoTime() - Objects.requireNonNull(placedAt.get(order))) / 1e6));
       opened.push(contender.startWorker(shop));
       if (contender.isStaggered()) {
         Thread.sleep(scaled(1_000 * DB_SCHEDULER_POLL_SECONDS / 3));
@@ -346,11 +345,10 @@ default -> {}
         Checkout checkout = instances.get(order % instances.size());
         Shop.sleepUntil(plannedAt);
         durations.add(
-            requests.submit(
-                () -> {
-                  checkout.shop.placeOrder(checkout.queue, order);
-                  return (System.nanoTime() - plannedAt) / 1e6;
-                }));
+            requests.submit(() -> {
+              checkout.shop.placeOrder(checkout.queue, order);
+              return (System.nanoTime() - plannedAt) / 1e6;
+            }));
       }
       double[] millis = new double[count];
       for (int i = 0; i < count; i++) {

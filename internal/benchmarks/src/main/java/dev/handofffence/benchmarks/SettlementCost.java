@@ -112,11 +112,9 @@ final class SettlementCost {
       ScenarioRun.write(page, SECTION, markdown);
     }
     return results.stream()
-        .filter(
-            each ->
-                each.amounts
-                        > MAX_RATIO * (Double.isNaN(each.baseline) ? each.plain : each.baseline)
-                    || each.amounts > MAX_RATIO * results.get(0).amounts)
+        .filter(each ->
+            each.amounts > MAX_RATIO * (Double.isNaN(each.baseline) ? each.plain : each.baseline)
+                || each.amounts > MAX_RATIO * results.get(0).amounts)
         .filter(each -> scale >= 1)
         .map(each -> KEY + " costs too much for each line: " + each)
         .toList();

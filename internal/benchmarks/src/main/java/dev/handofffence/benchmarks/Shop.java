@@ -89,11 +89,10 @@ final class Shop implements AutoCloseable {
   }
 
   void placeOrder(JobQueue queue, int order) {
-    inTransaction(
-        connection -> {
-          insertOrder(connection, order);
-          queue.enqueue(connection, order);
-        });
+    inTransaction(connection -> {
+      insertOrder(connection, order);
+      queue.enqueue(connection, order);
+    });
     orderCommitted(order);
   }
 
@@ -290,16 +289,14 @@ final class Shop implements AutoCloseable {
 
   void inTransaction(ConnectionRunnable body) {
     if (workload.usesSpring()) {
-      springTransactions.executeWithoutResult(
-          status ->
-              DSL.using(DataSourceUtils.getConnection(pool), SQLDialect.POSTGRES).connection(body));
+      springTransactions.executeWithoutResult(status ->
+          DSL.using(DataSourceUtils.getConnection(pool), SQLDialect.POSTGRES).connection(body));
     } else {
-      db.connection(
-          connection -> {
-            connection.setAutoCommit(false);
-            body.run(connection);
-            connection.commit();
-          });
+      db.connection(connection -> {
+        connection.setAutoCommit(false);
+        body.run(connection);
+        connection.commit();
+      });
     }
   }
 

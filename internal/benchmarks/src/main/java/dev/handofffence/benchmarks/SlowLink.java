@@ -21,17 +21,16 @@ final class SlowLink implements AutoCloseable {
 
   SlowLink(int serverPort, Duration roundTrip) throws IOException {
     this.delayNanos = roundTrip.toNanos();
-    start(
-        () -> {
-          while (true) {
-            Socket client = listener.accept();
-            Socket server = new Socket(LOOPBACK, serverPort);
-            client.setTcpNoDelay(true);
-            server.setTcpNoDelay(true);
-            start(() -> delay(client.getInputStream(), server.getOutputStream()));
-            start(() -> copy(server, client));
-          }
-        });
+    start(() -> {
+      while (true) {
+        Socket client = listener.accept();
+        Socket server = new Socket(LOOPBACK, serverPort);
+        client.setTcpNoDelay(true);
+        server.setTcpNoDelay(true);
+        start(() -> delay(client.getInputStream(), server.getOutputStream()));
+        start(() -> copy(server, client));
+      }
+    });
   }
 
   int port() {
@@ -53,11 +52,10 @@ final class SlowLink implements AutoCloseable {
         byte[] packet = Arrays.copyOf(buffer, length);
         long dueAt = System.nanoTime() + delayNanos;
         inFlight.execute(
-            quietly(
-                () -> {
-                  Shop.sleepUntil(dueAt);
-                  to.write(packet);
-                }));
+            quietly(() -> {
+              Shop.sleepUntil(dueAt);
+              to.write(packet);
+            }));
       }
     } finally {
       inFlight.execute(quietly(to::close));

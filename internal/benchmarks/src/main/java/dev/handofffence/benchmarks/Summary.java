@@ -83,12 +83,11 @@ final class Summary {
   private static List<Chart.Bar> bars(String details, Source source) {
     return Stream.of(PeerThroughput.Entrant.values())
         .map(PeerThroughput.Entrant::title)
-        .flatMap(
-            title ->
-                source
-                    .figure(details, title, RATE)
-                    .map(rate -> new Chart.Bar(title, Double.parseDouble(rate.replace(",", ""))))
-                    .stream())
+        .flatMap(title ->
+            source
+                .figure(details, title, RATE)
+                .map(rate -> new Chart.Bar(title, Double.parseDouble(rate.replace(",", ""))))
+                .stream())
         .toList();
   }
 

@@ -174,11 +174,10 @@ class CitusDeploymentIT {
         assertNamesDataNode(() -> shop.queue().in(transaction).enqueue(request));
       }
       assertThat(List.of(store.check().toString(), store.diagnose(Duration.ofHours(1)).toString()))
-          .allSatisfy(
-              diagnoses ->
-                  assertThat(diagnoses)
-                      .contains("Citus data node", "Connect to the coordinator")
-                      .doesNotContain("deploy()"));
+          .allSatisfy(diagnoses ->
+              assertThat(diagnoses)
+                  .contains("Citus data node", "Connect to the coordinator")
+                  .doesNotContain("deploy()"));
     }
     assertThatThrownBy(() -> flyway(owner).baseline()).hasMessageContaining("Citus data node");
     try (Worker worker =

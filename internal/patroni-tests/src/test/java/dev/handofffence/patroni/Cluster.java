@@ -152,14 +152,14 @@ final class Cluster implements AutoCloseable {
           bind 127.0.0.1:%d
           option httpchk OPTIONS /primary
           default-server inter 2s fall 3 rise 1 on-marked-down shutdown-sessions
-        %s"""
+        %s\
+        """
             .formatted(
                 port,
                 nodes.stream()
-                    .map(
-                        n ->
-                            "  server %s 127.0.0.1:%d check port %d\n"
-                                .formatted(n.name, n.port, n.apiPort))
+                    .map(n ->
+                        "  server %s 127.0.0.1:%d check port %d\n"
+                            .formatted(n.name, n.port, n.apiPort))
                     .collect(joining()));
     String file = programs.write("haproxy-" + port + ".cfg", settings).toString();
     Stream<String> command = Stream.of("haproxy", "-db", "-f", file);

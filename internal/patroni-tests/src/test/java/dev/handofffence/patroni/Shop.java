@@ -158,16 +158,15 @@ final class Shop implements AutoCloseable {
   }
 
   private void submit(int order) {
-    db.transaction(
-        tx -> {
-          String id = Integer.toString(order);
-          queue.in(tx).enqueue(Payments.contractOf(order).request("order-" + id, id).delay(DELAY));
-          tx.dsl()
-              .execute(
-                  "INSERT INTO orders VALUES (?, ?) ON CONFLICT DO NOTHING",
-                  order,
-                  Payments.isAuthorized(order));
-        });
+    db.transaction(tx -> {
+      String id = Integer.toString(order);
+      queue.in(tx).enqueue(Payments.contractOf(order).request("order-" + id, id).delay(DELAY));
+      tx.dsl()
+          .execute(
+              "INSERT INTO orders VALUES (?, ?) ON CONFLICT DO NOTHING",
+              order,
+              Payments.isAuthorized(order));
+    });
   }
 
   private void probe() {
@@ -303,9 +302,8 @@ final class Shop implements AutoCloseable {
                 outcome.inFlight.size(),
                 outcome.pages,
                 outcome.failovers.stream()
-                    .map(
-                        each ->
-                            each.workers().stream().map(w -> w.name() + " " + w.answer()).toList())
+                    .map(each ->
+                        each.workers().stream().map(w -> w.name() + " " + w.answer()).toList())
                     .toList());
     Files.writeString(
         programs.directory.resolveSibling("results.txt"),

@@ -74,12 +74,11 @@ public final class CitusNode {
     // The setting takes effect asynchronously, so keep committing until a commit blocks.
     var isHeld = new AtomicBoolean();
     var _ =
-        inBackground(
-            () -> {
-              while (!isHeld.get()) {
-                execute(superuser(), "SELECT pg_logical_emit_message(true, 'probe', '')");
-              }
-            });
+        inBackground(() -> {
+          while (!isHeld.get()) {
+            execute(superuser(), "SELECT pg_logical_emit_message(true, 'probe', '')");
+          }
+        });
     try {
       awaitHeld("SELECT pg_logical_emit_message");
     } finally {

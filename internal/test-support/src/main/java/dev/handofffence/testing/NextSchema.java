@@ -147,28 +147,28 @@ public enum NextSchema {
   /** Wraps PL/pgSQL statements so that the owner runs them with every table and view locked. */
   private static String locked(String statements) {
     return """
-        DO $$
-        DECLARE
-            item record;
-        BEGIN
-            PERFORM set_config('role', pg_get_userbyid(nspowner), true) FROM pg_namespace WHERE nspname = 'durable';
-            PERFORM durable.begin_migration(ARRAY(
-                SELECT oid::regclass FROM pg_class WHERE relnamespace = 'durable'::regnamespace AND relkind IN ('r', 'v')));
-            SET LOCAL citus.enable_ddl_propagation = off;
-            %s
-        END $$
-        """
+    DO $$
+    DECLARE
+        item record;
+    BEGIN
+        PERFORM set_config('role', pg_get_userbyid(nspowner), true) FROM pg_namespace WHERE nspname = 'durable';
+        PERFORM durable.begin_migration(ARRAY(
+            SELECT oid::regclass FROM pg_class WHERE relnamespace = 'durable'::regnamespace AND relkind IN ('r', 'v')));
+        SET LOCAL citus.enable_ddl_propagation = off;
+        %s
+    END $$
+    """
         .formatted(statements);
   }
 
   private static String forEachTable(String command) {
     return """
-        FOR item IN SELECT oid FROM pg_class
-                    WHERE relnamespace = 'durable'::regnamespace AND relkind = 'r'
-                      AND relname NOT IN ('durable_schema_history', 'citus_anchor') LOOP
-            EXECUTE format('%s', item.oid::regclass);
-        END LOOP;
-        """
+    FOR item IN SELECT oid FROM pg_class
+                WHERE relnamespace = 'durable'::regnamespace AND relkind = 'r'
+                  AND relname NOT IN ('durable_schema_history', 'citus_anchor') LOOP
+        EXECUTE format('%s', item.oid::regclass);
+    END LOOP;
+    """
         .formatted(command);
   }
 }

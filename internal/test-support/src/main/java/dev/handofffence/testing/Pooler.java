@@ -86,20 +86,20 @@ final class Pooler implements AutoCloseable {
 
   private static String configuration(BaseDataSource server, int port) {
     return """
-        [databases]
-        * = host=%s port=%d
-        [pgbouncer]
-        listen_addr = 127.0.0.1
-        listen_port = %d
-        unix_socket_dir =
-        pool_mode = transaction
-        auth_type = trust
-        auth_user = %s
-        auth_query = SELECT usename, passwd FROM pg_catalog.pg_shadow WHERE usename = $1
-        max_client_conn = 1000
-        default_pool_size = 40
-        ignore_startup_parameters = extra_float_digits
-        """
+    [databases]
+    * = host=%s port=%d
+    [pgbouncer]
+    listen_addr = 127.0.0.1
+    listen_port = %d
+    unix_socket_dir =
+    pool_mode = transaction
+    auth_type = trust
+    auth_user = %s
+    auth_query = SELECT usename, passwd FROM pg_catalog.pg_shadow WHERE usename = $1
+    max_client_conn = 1000
+    default_pool_size = 40
+    ignore_startup_parameters = extra_float_digits
+    """
         .formatted(server.getServerNames()[0], server.getPortNumbers()[0], port, server.getUser());
   }
 

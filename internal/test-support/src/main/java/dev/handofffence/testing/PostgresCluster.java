@@ -119,18 +119,16 @@ public final class PostgresCluster implements AutoCloseable {
     String path = System.getenv().getOrDefault(variable, "");
     return Stream.of(path.split(File.pathSeparator, -1))
         .map(entry -> Path.of(entry).toAbsolutePath())
-        .filter(
-            bin ->
-                Files.isExecutable(bin.resolve("initdb"))
-                    && Files.isExecutable(bin.resolve("pg_basebackup")))
+        .filter(bin ->
+            Files.isExecutable(bin.resolve("initdb"))
+                && Files.isExecutable(bin.resolve("pg_basebackup")))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    "initdb and pg_basebackup were not found in "
-                        + variable
-                        + '='
-                        + path
-                        + ". Install PostgreSQL and set FENCE_PG_BIN to its bin directory."));
+        .orElseThrow(() ->
+            new IllegalStateException(
+                "initdb and pg_basebackup were not found in "
+                    + variable
+                    + '='
+                    + path
+                    + ". Install PostgreSQL and set FENCE_PG_BIN to its bin directory."));
   }
 }

@@ -49,10 +49,9 @@ public final class Reachability {
   private Reachability(JavaClasses module) {
     this.module = module;
     module.stream()
-        .filter(
-            type ->
-                type.isAnnotatedWith(
-                    "org.springframework.boot.context.properties.ConfigurationProperties"))
+        .filter(type ->
+            type.isAnnotatedWith(
+                "org.springframework.boot.context.properties.ConfigurationProperties"))
         .forEach(this::addPropertyType);
   }
 
@@ -73,20 +72,16 @@ public final class Reachability {
     String location = Objects.requireNonNull(root.getResource(file)).toString();
     URL directory = URI.create(location.substring(0, location.length() - file.length())).toURL();
     JavaClasses module =
-        ArchConfiguration.withThreadLocalScope(
-            configuration -> {
-              // To save time, import a class of another library only if it is a supertype.
-              for (String kind :
-                  List.of(
-                      "MemberTypes",
-                      "AccessesToTypes",
-                      "AnnotationTypes",
-                      "GenericSignatureTypes")) {
-                configuration.setProperty(
-                    "import.dependencyResolutionProcess.maxIterationsFor" + kind, "0");
-              }
-              return new ClassFileImporter().importUrl(directory);
-            });
+        ArchConfiguration.withThreadLocalScope(configuration -> {
+          // To save time, import a class of another library only if it is a supertype.
+          for (String kind :
+              List.of(
+                  "MemberTypes", "AccessesToTypes", "AnnotationTypes", "GenericSignatureTypes")) {
+            configuration.setProperty(
+                "import.dependencyResolutionProcess.maxIterationsFor" + kind, "0");
+          }
+          return new ClassFileImporter().importUrl(directory);
+        });
     verify(module);
   }
 
@@ -135,10 +130,9 @@ public final class Reachability {
         .filter(field -> !isExported(field) && !isAnnotated(field, Set.of("Option")))
         .filter(field -> !field.getModifiers().contains(JavaModifier.SYNTHETIC))
         .filter(field -> !field.getModifiers().contains(JavaModifier.ENUM) && !isInlined(field))
-        .filter(
-            field ->
-                field.getAccessesToSelf().stream()
-                    .noneMatch(access -> access.getAccessType() == AccessType.GET));
+        .filter(field ->
+            field.getAccessesToSelf().stream()
+                .noneMatch(access -> access.getAccessType() == AccessType.GET));
   }
 
   /** Whether the compiler may have replaced the reads of a field with its constant value. */
@@ -170,9 +164,8 @@ public final class Reachability {
         || type.getFieldsWithTypeOfSelf().stream()
             .anyMatch(field -> isAnnotated(field, INJECTION_ANNOTATIONS))
         || type.getAnnotationsWithParameterTypeOfSelf().stream()
-            .anyMatch(
-                annotation ->
-                    REGISTRATION_ANNOTATIONS.contains(annotation.getRawType().getSimpleName()));
+            .anyMatch(annotation ->
+                REGISTRATION_ANNOTATIONS.contains(annotation.getRawType().getSimpleName()));
   }
 
   private static boolean isAnnotated(JavaMember member, Set<String> simpleNames) {

@@ -125,13 +125,12 @@ public final class Watchdog implements TestExecutionListener {
     // Surefire redirects System.err to a file.
     PrintStream console = new PrintStream(new FileOutputStream(FileDescriptor.err), true, UTF_8);
     Thread.getAllStackTraces()
-        .forEach(
-            (thread, frames) -> {
-              console.println('"' + thread.getName() + "\" " + thread.getState());
-              for (StackTraceElement frame : frames) {
-                console.println("    at " + frame);
-              }
-            });
+        .forEach((thread, frames) -> {
+          console.println('"' + thread.getName() + "\" " + thread.getState());
+          for (StackTraceElement frame : frames) {
+            console.println("    at " + frame);
+          }
+        });
     console.printf(
         "%s has not finished after %d minutes. If it needs more time, give it a longer @Timeout.%n",
         test, limit.toMinutes());

@@ -177,10 +177,9 @@ public final class WireProxy implements AutoCloseable {
     return connections.stream()
         .filter(relayed -> relayed.isBackend(pid))
         .findFirst()
-        .orElseThrow(
-            () ->
-                new IllegalArgumentException(
-                    "Not an open connection through this proxy: " + connection))
+        .orElseThrow(() ->
+            new IllegalArgumentException(
+                "Not an open connection through this proxy: " + connection))
         .counts();
   }
 

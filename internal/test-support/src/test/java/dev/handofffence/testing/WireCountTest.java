@@ -49,12 +49,11 @@ class WireCountTest {
   @Test
   void separateStatements_areOneRoundTripEach() throws SQLException {
     WireCount count =
-        proxy.count(
-            () -> {
-              for (int i = 0; i < 7; i++) {
-                execute("SELECT " + i);
-              }
-            });
+        proxy.count(() -> {
+          for (int i = 0; i < 7; i++) {
+            execute("SELECT " + i);
+          }
+        });
 
     assertThat(count).isEqualTo(new WireCount(7, 7, 7));
   }

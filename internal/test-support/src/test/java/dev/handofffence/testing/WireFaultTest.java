@@ -77,10 +77,8 @@ class WireFaultTest {
     LateRequest late = proxy.delay(sql -> sql.contains("VALUES (2)"));
 
     String state =
-        sqlState(
-            () ->
-                execute(
-                    connection, "INSERT INTO sample VALUES (1); INSERT INTO sample VALUES (2)"));
+        sqlState(() ->
+            execute(connection, "INSERT INTO sample VALUES (1); INSERT INTO sample VALUES (2)"));
 
     assertThat(state).startsWith(CONNECTION_EXCEPTION);
     execute(direct, "SET lock_timeout = 1; TRUNCATE sample"); // the first insert holds no lock
@@ -172,11 +170,10 @@ class WireFaultTest {
   void holdBeforeSecondStatement_letsTheFirstExecute() throws Exception {
     try (WireFault held = proxy.hold(before("SELECT 'second'"))) {
       Future<?> request =
-          client.submit(
-              () -> {
-                execute(connection, "LOCK TABLE sample; SELECT 'second'");
-                return null;
-              });
+          client.submit(() -> {
+            execute(connection, "LOCK TABLE sample; SELECT 'second'");
+            return null;
+          });
       held.awaitReached();
       awaitTableLocked();
       assertThat(request).isNotDone();

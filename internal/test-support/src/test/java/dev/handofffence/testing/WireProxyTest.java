@@ -45,10 +45,9 @@ class WireProxyTest {
       statement.setQueryTimeout(1);
 
       WireCount count =
-          proxy.count(
-              () ->
-                  assertThat(sqlState(() -> statement.execute("SELECT pg_sleep(60)")))
-                      .isEqualTo(QUERY_CANCELED));
+          proxy.count(() ->
+              assertThat(sqlState(() -> statement.execute("SELECT pg_sleep(60)")))
+                  .isEqualTo(QUERY_CANCELED));
 
       assertThat(count.roundTrips()).isEqualTo(1);
       assertThat(statement.execute("SELECT 1")).isTrue();

@@ -110,7 +110,8 @@ final class GettingStartedPage {
             folder.resolve("build.gradle.kts"), block.text(), StandardOpenOption.APPEND);
       } else if (block.language().equals("xml")) {
         StringBuilder pom = new StringBuilder(Files.readString(folder.resolve("pom.xml")));
-        Files.writeString(folder.resolve("pom.xml"), pom.insert(pom.indexOf("</dependencies>"), block.text()));
+        Files.writeString(
+            folder.resolve("pom.xml"), pom.insert(pom.indexOf("</dependencies>"), block.text()));
       }
     }
   }

@@ -35,8 +35,7 @@ final class Progress {
     lastLineNanos = startNanos;
     status = () -> "";
     timer = Executors.newSingleThreadScheduledExecutor();
-    var _ =
-        timer.scheduleWithFixedDelay(() -> printAfter(MAX_SECONDS_OF_SILENCE), 1, 1, SECONDS);
+    var _ = timer.scheduleWithFixedDelay(() -> printAfter(MAX_SECONDS_OF_SILENCE), 1, 1, SECONDS);
   }
 
   /** No line is printed after this method has returned. */

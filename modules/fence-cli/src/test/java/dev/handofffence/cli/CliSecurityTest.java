@@ -92,13 +92,12 @@ class CliSecurityTest {
     environment.put("PGDATABASE", text);
 
     assertThat(List.of(option, Shell.run(environment, "status"), Shell.run(environment, "init")))
-        .allSatisfy(
-            result -> {
-              assertThat(result.exit()).isEqualTo(ExitCode.USAGE);
-              assertThat(result.out() + result.err())
-                  .contains("jdbc:postgresql://HOST:PORT/DATABASE")
-                  .doesNotContain("hunter2");
-            });
+        .allSatisfy(result -> {
+          assertThat(result.exit()).isEqualTo(ExitCode.USAGE);
+          assertThat(result.out() + result.err())
+              .contains("jdbc:postgresql://HOST:PORT/DATABASE")
+              .doesNotContain("hunter2");
+        });
     assertThat(Shell.run(environment, "stats", "--url", url).exit()).isEqualTo(ExitCode.OK);
   }
 

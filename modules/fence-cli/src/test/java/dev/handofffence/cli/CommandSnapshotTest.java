@@ -41,12 +41,11 @@ class CommandSnapshotTest {
         .sorted()
         .forEach(line -> text.append("  ").append(line).append('\n'));
     new TreeMap<>(command.getSubcommands())
-        .forEach(
-            (childName, child) ->
-                text.append(
-                    childName.equals(child.getCommandName())
-                        ? describeCommand(name + " " + childName, child)
-                        : name + " " + childName + " (alias of " + child.getCommandName() + ")\n"));
+        .forEach((childName, child) ->
+            text.append(
+                childName.equals(child.getCommandName())
+                    ? describeCommand(name + " " + childName, child)
+                    : name + " " + childName + " (alias of " + child.getCommandName() + ")\n"));
     return text.toString();
   }
 

@@ -115,10 +115,8 @@ class DoctorCommandTest {
 
       assertThat(diagnoses("--max-transaction-age", "0s"))
           .singleElement()
-          .satisfies(
-              diagnosis ->
-                  assertThat(diagnosis.get("message").asText())
-                      .contains("The transaction of session"));
+          .satisfies(diagnosis ->
+              assertThat(diagnosis.get("message").asText()).contains("The transaction of session"));
       connection.rollback();
     }
   }
@@ -132,12 +130,11 @@ class DoctorCommandTest {
 
       assertThat(diagnoses(Shell.run(environment, "doctor", "--json")))
           .singleElement()
-          .satisfies(
-              diagnosis -> {
-                assertThat(diagnosis.get("message").asText())
-                    .startsWith("The connection goes through a pooler");
-                assertThat(diagnosis.get("fix").asText()).startsWith("Set prepareThreshold=0");
-              });
+          .satisfies(diagnosis -> {
+            assertThat(diagnosis.get("message").asText())
+                .startsWith("The connection goes through a pooler");
+            assertThat(diagnosis.get("fix").asText()).startsWith("Set prepareThreshold=0");
+          });
       String url =
           "jdbc:postgresql://localhost:%d/%s?sslmode=disable&prepareThreshold=0&user=%s"
               .formatted(pooler.port(), SHELL.database, environment.get("PGUSER"));
@@ -150,10 +147,9 @@ class DoctorCommandTest {
     SHELL.sql("ALTER TABLE durable.work DISABLE ROW LEVEL SECURITY");
 
     assertThat(diagnoses())
-        .anySatisfy(
-            diagnosis ->
-                assertThat(diagnosis.get("message").asText())
-                    .contains("row-level security is disabled"));
+        .anySatisfy(diagnosis ->
+            assertThat(diagnosis.get("message").asText())
+                .contains("row-level security is disabled"));
 
     SHELL.sql("ALTER TABLE durable.work ENABLE ROW LEVEL SECURITY");
   }
@@ -244,12 +240,11 @@ class DoctorCommandTest {
   private static List<JsonNode> diagnoses(Shell.Result result) throws IOException {
     List<JsonNode> diagnoses = new ArrayList<>();
     JSON.readTree(result.out())
-        .forEach(
-            diagnosis -> {
-              if (!diagnosis.get("message").asText().matches("(fsync|full_page_writes) is off.*")) {
-                diagnoses.add(diagnosis);
-              }
-            });
+        .forEach(diagnosis -> {
+          if (!diagnosis.get("message").asText().matches("(fsync|full_page_writes) is off.*")) {
+            diagnoses.add(diagnosis);
+          }
+        });
     return diagnoses;
   }
 }

@@ -82,14 +82,13 @@ final class FakePooler implements AutoCloseable {
   /** Starts a thread that exits when its connection closes. */
   private static void start(Relay relay) {
     Thread thread =
-        new Thread(
-            () -> {
-              try {
-                relay.run();
-              } catch (IOException e) {
-                // The socket was closed, so there is nothing left to relay.
-              }
-            });
+        new Thread(() -> {
+          try {
+            relay.run();
+          } catch (IOException e) {
+            // The socket was closed, so there is nothing left to relay.
+          }
+        });
     thread.setDaemon(true);
     thread.start();
   }
@@ -103,14 +102,13 @@ final class FakePooler implements AutoCloseable {
       server.setTcpNoDelay(true);
       CompletableFuture<Void> left = new CompletableFuture<>();
       clients.add(left);
-      start(
-          () -> {
-            try (server) {
-              relayRequests(client, server);
-            } finally {
-              left.complete(null);
-            }
-          });
+      start(() -> {
+        try (server) {
+          relayRequests(client, server);
+        } finally {
+          left.complete(null);
+        }
+      });
       start(() -> relayResponses(server, client));
     }
   }

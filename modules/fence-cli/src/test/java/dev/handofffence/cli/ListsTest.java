@@ -108,10 +108,9 @@ class ListsTest {
             .register(
                 WorkDefinition.of(CHARGE)
                     .alwaysAuthorized()
-                    .send(
-                        job -> {
-                          throw new IllegalStateException("timeout");
-                        }));
+                    .send(job -> {
+                      throw new IllegalStateException("timeout");
+                    }));
     worker.runOnce(1, Duration.ofMinutes(5));
     fence("work resolve order-1 --rejected declined --reason test");
     fence("work retry order-1 --include-rejected --reason test");

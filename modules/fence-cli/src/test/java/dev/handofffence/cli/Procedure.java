@@ -71,13 +71,12 @@ final class Procedure {
         .matcher(text)
         .results()
         .forEach(command -> steps.put(command.start(), () -> run(command.group())));
-    actions.forEach(
-        (phrase, action) -> {
-          Matcher place =
-              Pattern.compile(Pattern.quote(phrase).replace(" ", "\\E\\s+\\Q")).matcher(text);
-          assertThat(place.find()).as("%s says \"%s\"", List.of(headings), phrase).isTrue();
-          steps.put(place.start(), action);
-        });
+    actions.forEach((phrase, action) -> {
+      Matcher place =
+          Pattern.compile(Pattern.quote(phrase).replace(" ", "\\E\\s+\\Q")).matcher(text);
+      assertThat(place.find()).as("%s says \"%s\"", List.of(headings), phrase).isTrue();
+      steps.put(place.start(), action);
+    });
     steps.values().forEach(Runnable::run);
   }
 

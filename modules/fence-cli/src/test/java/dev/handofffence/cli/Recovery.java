@@ -116,11 +116,10 @@ final class Recovery {
   private void waitForTheProvider() {
     drill.bank.executeQueuedRequests();
     Drill.await()
-        .until(
-            () ->
-                drill.count(
-                        "durable.dispatch WHERE failover_no <> (SELECT failover_no FROM durable.server)")
-                    == 0);
+        .until(() ->
+            drill.count(
+                    "durable.dispatch WHERE failover_no <> (SELECT failover_no FROM durable.server)")
+                == 0);
   }
 
   private void findStartOfReport(String command) {

@@ -43,13 +43,12 @@ class StatusReportCommandTest {
         .register(
             WorkDefinition.of(PAYOUT)
                 .authorize((tx, job) -> true)
-                .send(
-                    job ->
-                        switch (job.key()) {
-                          case "accepted" -> Outcome.accepted(Duration.ofDays(4));
-                          case "paid" -> Outcome.applied("paid", "tx-0");
-                          default -> WorkExit.ambiguous("timeout");
-                        }))
+                .send(job ->
+                    switch (job.key()) {
+                      case "accepted" -> Outcome.accepted(Duration.ofDays(4));
+                      case "paid" -> Outcome.applied("paid", "tx-0");
+                      default -> WorkExit.ambiguous("timeout");
+                    }))
         .runOnce(3, Duration.ofMinutes(5));
     report =
         Files.write(

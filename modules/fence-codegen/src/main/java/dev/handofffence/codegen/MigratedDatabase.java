@@ -85,11 +85,10 @@ public final class MigratedDatabase extends PostgresDatabase {
         return TemporaryDatabase.migratedBy(migrations::applyTo);
       }
       requireSupportedJooq();
-      return TemporaryDatabase.migratedBy(
-          source -> {
-            Migrations.applyLibraryTo(source);
-            migrations.applyTo(source);
-          });
+      return TemporaryDatabase.migratedBy(source -> {
+        Migrations.applyLibraryTo(source);
+        migrations.applyTo(source);
+      });
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -118,9 +117,8 @@ public final class MigratedDatabase extends PostgresDatabase {
     // During that call, getInputSchemata() is still empty, so all internal schemas are left out.
     List<String> requested = getInputSchemata();
     List<SchemaDefinition> schemas = super.getSchemata0();
-    schemas.removeIf(
-        schema ->
-            schema.getName().matches(INTERNAL_SCHEMAS) && !requested.contains(schema.getName()));
+    schemas.removeIf(schema ->
+        schema.getName().matches(INTERNAL_SCHEMAS) && !requested.contains(schema.getName()));
     return schemas;
   }
 

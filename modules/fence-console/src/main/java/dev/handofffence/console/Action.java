@@ -170,10 +170,9 @@ enum Action {
     }
     Instant time =
         parseTime(runAt)
-            .orElseThrow(
-                () ->
-                    Refusal.ofInput(
-                        "Nothing was changed: enter the new start time in UTC, such as 2030-01-31T09:00."));
+            .orElseThrow(() ->
+                Refusal.ofInput(
+                    "Nothing was changed: enter the new start time in UTC, such as 2030-01-31T09:00."));
     Instant now = Instant.now();
     if (time.isBefore(now)) {
       throw Refusal.ofInput(

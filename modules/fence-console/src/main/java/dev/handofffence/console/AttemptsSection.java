@@ -39,9 +39,8 @@ record AttemptsSection(WorkDetails details, List<WorkError> errors, boolean show
     return errors.stream()
         .filter(error -> error.source() == source)
         .max(Comparator.comparing(WorkError::recordedAt))
-        .map(
-            error ->
-                Layout.section(title, List.of(Labels.timestamp(error.recordedAt()), error(error))));
+        .map(error ->
+            Layout.section(title, List.of(Labels.timestamp(error.recordedAt()), error(error))));
   }
 
   private Html attempt(PermitView permit) {
@@ -66,10 +65,8 @@ record AttemptsSection(WorkDetails details, List<WorkError> errors, boolean show
         permit.code().map(Labels::code),
         entries,
         errors.stream()
-            .filter(
-                error ->
-                    error.source() == ErrorSource.ATTEMPT
-                        && error.number() == permit.leaseGeneration())
+            .filter(error ->
+                error.source() == ErrorSource.ATTEMPT && error.number() == permit.leaseGeneration())
             .map(this::error)
             .toList());
   }

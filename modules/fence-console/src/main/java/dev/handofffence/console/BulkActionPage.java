@@ -75,14 +75,13 @@ final class BulkActionPage implements Submission {
     String chosen = context.request().method().equals("POST") ? context.field("action") : "";
     List<Html> actions =
         Arrays.stream(Action.values())
-            .map(
-                action ->
-                    Html.of(
-                        "<label class=\"choice\"><input type=\"radio\" name=\"action\" value=\"{}\""
-                            + " required{}> {}</label>\n",
-                        action.value(),
-                        action.value().equals(chosen) ? " checked" : "",
-                        action.bulkLabel()))
+            .map(action ->
+                Html.of(
+                    "<label class=\"choice\"><input type=\"radio\" name=\"action\" value=\"{}\""
+                        + " required{}> {}</label>\n",
+                    action.value(),
+                    action.value().equals(chosen) ? " checked" : "",
+                    action.bulkLabel()))
             .toList();
     return Html.of(
         """

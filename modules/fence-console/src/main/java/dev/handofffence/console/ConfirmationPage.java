@@ -53,15 +53,14 @@ record ConfirmationPage(PageContext context, Submission submission) {
     } catch (Refusal refusal) {
       return submission
           .formAgain(refusal.status(), refusal.render())
-          .orElseGet(
-              () ->
-                  page(
-                      refusal.status(),
-                      isConfirmed ? "Nothing was changed" : "Nothing to confirm",
-                      Html.of(
-                          "{}<p>{}</p>",
-                          refusal.render(),
-                          context.link(submission.back(), "Go back"))));
+          .orElseGet(() ->
+              page(
+                  refusal.status(),
+                  isConfirmed ? "Nothing was changed" : "Nothing to confirm",
+                  Html.of(
+                      "{}<p>{}</p>",
+                      refusal.render(),
+                      context.link(submission.back(), "Go back"))));
     }
   }
 
@@ -123,10 +122,9 @@ record ConfirmationPage(PageContext context, Submission submission) {
           ? Optional.empty()
           : Optional.of(() -> offer(409, message, current));
     } catch (Refusal refusal) {
-      return Optional.of(
-          () -> {
-            throw refusal;
-          });
+      return Optional.of(() -> {
+        throw refusal;
+      });
     }
   }
 
@@ -201,9 +199,8 @@ record ConfirmationPage(PageContext context, Submission submission) {
             "{}{}<section class=\"plan\">{}</section>\n{}",
             message,
             plan.danger()
-                .map(
-                    warning ->
-                        Html.of("<p class=\"notice bad danger\" role=\"alert\">{}</p>\n", warning)),
+                .map(warning ->
+                    Html.of("<p class=\"notice bad danger\" role=\"alert\">{}</p>\n", warning)),
             plan.details(),
             form(
                 List.of(context.token(subject(fields)), Html.hidden(fields)),

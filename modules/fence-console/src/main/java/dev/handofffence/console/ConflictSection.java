@@ -36,10 +36,10 @@ final class ConflictSection implements Submission {
   private Html render(WorkConflict conflict) {
     return Html.of(
         """
-    <section class="alert"><h2>Conflicting outcome</h2>
-    <p>{}. {}</p>
-    <dl>{}{}{}{}</dl>{}</section>
-    """,
+        <section class="alert"><h2>Conflicting outcome</h2>
+        <p>{}. {}</p>
+        <dl>{}{}{}{}</dl>{}</section>
+        """,
         Labels.conflict(conflict.kind()),
         nextStep(conflict),
         Layout.detail("Reported", Labels.timestamp(conflict.recordedAt())),
@@ -78,7 +78,8 @@ final class ConflictSection implements Submission {
         The report can be a late copy of an earlier one, or it can mean that the outcome has changed again.
         A return can also have a reference of its own.
         Look up the operation at the provider. If the effect shown here is right, acknowledge the conflict.
-        Otherwise, first run <code>fence work {} {}</code> with <code>--applied</code>, <code>--rejected</code> or <code>--reversed</code>.""",
+        Otherwise, first run <code>fence work {} {}</code> with <code>--applied</code>, <code>--rejected</code> or <code>--reversed</code>.\
+        """,
         conflict.work().effect() == Effect.UNKNOWN ? "resolve" : "correct",
         conflict.work().workId());
   }

@@ -93,10 +93,9 @@ record ConflictsForm(PageContext context) implements Submission {
                 "Conflicts",
                 List.of("Conflict", hasJobs ? "Reference" : "Job type", "Reported"),
                 conflicts.stream()
-                    .map(
-                        each ->
-                            List.<Object>of(
-                                each.subject(), each.detail(), Labels.timestamp(each.recordedAt())))
+                    .map(each ->
+                        List.<Object>of(
+                            each.subject(), each.detail(), Labels.timestamp(each.recordedAt())))
                     .toList()));
     return hasJobs
         ? Plan.dangerous(

@@ -33,13 +33,12 @@ record ConflictsPage(PageContext context) {
         "/attention",
         "Conflicts",
         group(context)
-            .map(
-                group ->
-                    Html.of(
-                        "<div class=\"attention\">{}</div>",
-                        Layout.section(
-                            Labels.count(group.count(), "open conflict", "open conflicts"),
-                            render(group, context.position("skip"), ROWS))))
+            .map(group ->
+                Html.of(
+                    "<div class=\"attention\">{}</div>",
+                    Layout.section(
+                        Labels.count(group.count(), "open conflict", "open conflicts"),
+                        render(group, context.position("skip"), ROWS))))
             .orElse(Layout.messageBox("plain", "No conflict of this kind is open.")));
   }
 

@@ -40,10 +40,10 @@ record EffectSection(
     WorkView work = details.work();
     return Html.of(
         """
-    <section class="effect {}"><h2>Did the effect happen? <strong>{}</strong></h2>
-    <p>{} {}</p>
-    <dl><dt>State</dt><dd class="situation">{} {} {}</dd>{}{}{}{}{}{}</dl></section>
-    """,
+        <section class="effect {}"><h2>Did the effect happen? <strong>{}</strong></h2>
+        <p>{} {}</p>
+        <dl><dt>State</dt><dd class="situation">{} {} {}</dd>{}{}{}{}{}{}</dl></section>
+        """,
         Labels.lower(work.effect()),
         Labels.capitalized(work.effect()),
         describeEffect(),
@@ -86,9 +86,8 @@ record EffectSection(
         .filter(stored -> Set.of("text", "json").contains(stored.resultFormat()))
         .flatMap(WorkContent::result)
         .filter(bytes -> bytes.length <= MAX_RESULT_BYTES)
-        .map(
-            bytes ->
-                Layout.detail("Result", Labels.code(new String(bytes, StandardCharsets.UTF_8))));
+        .map(bytes ->
+            Layout.detail("Result", Labels.code(new String(bytes, StandardCharsets.UTF_8))));
   }
 
   private String describeEndWithoutEffect() {

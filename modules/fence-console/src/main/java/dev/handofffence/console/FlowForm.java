@@ -114,12 +114,11 @@ record FlowForm(PageContext context) implements Submission {
     List<String> names =
         others(pauses)
             .filter(other -> other.scope().isEmpty() || covers(target.scope(), other.scope()))
-            .filter(
-                other ->
-                    isOfAllContracts(other)
-                        || isOfAllContracts(target)
-                        || !Collections.disjoint(
-                            contracts(other, providers), contracts(target, providers)))
+            .filter(other ->
+                isOfAllContracts(other)
+                    || isOfAllContracts(target)
+                    || !Collections.disjoint(
+                        contracts(other, providers), contracts(target, providers)))
             .map(ProvidersPage::name)
             .toList();
     String more = names.size() > MAX_NAMED ? ", and " + (names.size() - MAX_NAMED) + " more" : "";
@@ -149,13 +148,12 @@ record FlowForm(PageContext context) implements Submission {
     return target
         .contract()
         .map(List::of)
-        .orElseGet(
-            () ->
-                providers.stream()
-                    .filter(each -> target.provider().orElse(each.name()).equals(each.name()))
-                    .flatMap(each -> each.contracts().stream())
-                    .distinct()
-                    .toList());
+        .orElseGet(() ->
+            providers.stream()
+                .filter(each -> target.provider().orElse(each.name()).equals(each.name()))
+                .flatMap(each -> each.contracts().stream())
+                .distinct()
+                .toList());
   }
 
   private Plan override(Html jobs, Optional<ProviderView> current) {
@@ -216,10 +214,8 @@ record FlowForm(PageContext context) implements Submission {
     long waiting =
         counts.stream()
             .filter(count -> contracts.contains(count.contract()))
-            .filter(
-                count ->
-                    count.status() == DisplayStatus.QUEUED
-                        || count.status() == DisplayStatus.RETRYING)
+            .filter(count ->
+                count.status() == DisplayStatus.QUEUED || count.status() == DisplayStatus.RETRYING)
             .mapToLong(WorkCount::count)
             .sum();
     return Html.of(
@@ -288,20 +284,17 @@ record FlowForm(PageContext context) implements Submission {
   private Limit limit() {
     Optional<Limit> concurrency = intParameter("concurrency").map(Limit::concurrency);
     return intParameter("rate")
-        .map(
-            rate ->
-                concurrency
-                    .orElse(Limit.none())
-                    .andRate(
-                        rate,
-                        Duration.ofSeconds(
-                            intParameter("seconds")
-                                .orElseThrow(
-                                    () -> Refusal.ofInput("Choose the period of the rate.")))))
+        .map(rate ->
+            concurrency
+                .orElse(Limit.none())
+                .andRate(
+                    rate,
+                    Duration.ofSeconds(
+                        intParameter("seconds")
+                            .orElseThrow(() -> Refusal.ofInput("Choose the period of the rate.")))))
         .or(() -> concurrency)
-        .orElseThrow(
-            () ->
-                new FenceException(Problem.INVALID_REQUEST, "enter a concurrency, a rate or both"));
+        .orElseThrow(() ->
+            new FenceException(Problem.INVALID_REQUEST, "enter a concurrency, a rate or both"));
   }
 
   private Optional<Integer> intParameter(String name) {

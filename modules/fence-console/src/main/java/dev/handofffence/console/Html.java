@@ -51,12 +51,11 @@ record Html(String markup) {
 
   static List<Html> hidden(Map<String, String> fields) {
     return fields.entrySet().stream()
-        .map(
-            field ->
-                of(
-                    "<input type=\"hidden\" name=\"{}\" value=\"{}\">\n",
-                    field.getKey(),
-                    field.getValue()))
+        .map(field ->
+            of(
+                "<input type=\"hidden\" name=\"{}\" value=\"{}\">\n",
+                field.getKey(),
+                field.getValue()))
         .toList();
   }
 

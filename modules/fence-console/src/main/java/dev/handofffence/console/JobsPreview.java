@@ -94,9 +94,8 @@ record JobsPreview(PageContext context, CommandResult dryRun, List<UUID> unchang
     return Html.of(
         "<dl>{}</dl><h3>The first {} jobs</h3>",
         dryRun.preview().counts().entrySet().stream()
-            .map(
-                group ->
-                    Layout.detail(Labels.count(group.getValue(), "job", "jobs"), group.getKey()))
+            .map(group ->
+                Layout.detail(Labels.count(group.getValue(), "job", "jobs"), group.getKey()))
             .toList(),
         MAX_ROWS);
   }
@@ -109,28 +108,25 @@ record JobsPreview(PageContext context, CommandResult dryRun, List<UUID> unchang
         "Jobs that would change",
         List.of("Key", "Job type", "State", "Effect so far", "Details"),
         jobs.stream()
-            .map(
-                job ->
-                    List.<Object>of(
-                        Html.of("{}{}", links.apply(job), Labels.scope(job.scope(), showsScopes)),
-                        job.contract(),
-                        Labels.status(job),
-                        Labels.effect(job.effect()),
-                        Html.of(
-                            "{}{}{}{}{}",
-                            Optional.ofNullable(descriptions.get(job.workId()))
-                                .map(
-                                    text -> Html.of("<span class=\"description\">{}</span>", text)),
-                            Labels.outcomeCode(job),
-                            job.dueAt()
-                                .filter(due -> job.state() == WorkState.READY)
-                                .map(
-                                    due ->
-                                        Html.of(
-                                            "<span class=\"why\">Currently due at {}</span>",
-                                            Labels.timestamp(due))),
-                            Labels.attemptError(job),
-                            Labels.lastLookup(job))))
+            .map(job ->
+                List.<Object>of(
+                    Html.of("{}{}", links.apply(job), Labels.scope(job.scope(), showsScopes)),
+                    job.contract(),
+                    Labels.status(job),
+                    Labels.effect(job.effect()),
+                    Html.of(
+                        "{}{}{}{}{}",
+                        Optional.ofNullable(descriptions.get(job.workId()))
+                            .map(text -> Html.of("<span class=\"description\">{}</span>", text)),
+                        Labels.outcomeCode(job),
+                        job.dueAt()
+                            .filter(due -> job.state() == WorkState.READY)
+                            .map(due ->
+                                Html.of(
+                                    "<span class=\"why\">Currently due at {}</span>",
+                                    Labels.timestamp(due))),
+                        Labels.attemptError(job),
+                        Labels.lastLookup(job))))
             .toList());
   }
 }

@@ -144,12 +144,11 @@ final class JobsTable {
     }
     boolean isChecking = work.status() == DisplayStatus.CHECKING;
     return (isChecking ? work.nextLookupAt() : explain(work).until())
-        .map(
-            time ->
-                Html.of(
-                    "<span class=\"why\">{} {}</span>",
-                    isChecking ? "Next lookup at" : "Until",
-                    Labels.timestamp(time)))
+        .map(time ->
+            Html.of(
+                "<span class=\"why\">{} {}</span>",
+                isChecking ? "Next lookup at" : "Until",
+                Labels.timestamp(time)))
         .orElse(Html.EMPTY);
   }
 

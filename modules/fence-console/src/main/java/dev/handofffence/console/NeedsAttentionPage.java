@@ -56,9 +56,8 @@ final class NeedsAttentionPage {
         "Making no progress",
         "The deployed release cannot run these jobs, they have lost five leases or been repeating for over a day, or no worker has recovered their expired lease.",
         needingAttention(counts)
-            .filter(
-                count ->
-                    !count.state().isTerminal() && count.status() != DisplayStatus.NEEDS_DECISION));
+            .filter(count ->
+                !count.state().isTerminal() && count.status() != DisplayStatus.NEEDS_DECISION));
     addPausesAndHolds();
     addJobs(
         "Retrying",
@@ -218,10 +217,9 @@ final class NeedsAttentionPage {
     }
     urgency.providers().stream()
         .filter(ProvidersPage::isHeld)
-        .forEach(
-            provider ->
-                rows.add(
-                    List.of(ProvidersPage.name(provider.target()), ProvidersPage.state(provider))));
+        .forEach(provider ->
+            rows.add(
+                List.of(ProvidersPage.name(provider.target()), ProvidersPage.state(provider))));
     addSection(
         "On hold",
         rows.size(),
@@ -238,20 +236,19 @@ final class NeedsAttentionPage {
         .collect(
             Collectors.groupingBy(
                 FailingCall.Count::contract, LinkedHashMap::new, Collectors.toList()))
-        .forEach(
-            (contract, calls) ->
-                rows.add(
-                    List.of(
-                        contract,
-                        calls.stream()
-                            .map(count -> Labels.source(count.source()))
-                            .collect(Collectors.joining(", ")),
-                        context.link(
-                            context.url("/calls", Map.of(SearchCriteria.CONTRACT, contract)),
-                            Labels.count(
-                                calls.stream().mapToLong(FailingCall.Count::count).sum(),
-                                "call",
-                                "calls")))));
+        .forEach((contract, calls) ->
+            rows.add(
+                List.of(
+                    contract,
+                    calls.stream()
+                        .map(count -> Labels.source(count.source()))
+                        .collect(Collectors.joining(", ")),
+                    context.link(
+                        context.url("/calls", Map.of(SearchCriteria.CONTRACT, contract)),
+                        Labels.count(
+                            calls.stream().mapToLong(FailingCall.Count::count).sum(),
+                            "call",
+                            "calls")))));
     addSection(
         "Failing callbacks and reconcilers",
         counts.stream().mapToLong(FailingCall.Count::count).sum(),
@@ -264,12 +261,11 @@ final class NeedsAttentionPage {
     List<List<Object>> rows =
         context.operator().workers().list().stream()
             .filter(worker -> isRecentlyLost(worker) || worker.state() == State.DRAINING)
-            .map(
-                worker ->
-                    List.<Object>of(
-                        context.link("/workers", worker.displayName()),
-                        WorkersPage.badge(worker),
-                        Labels.duration(worker.sinceHeartbeat())))
+            .map(worker ->
+                List.<Object>of(
+                    context.link("/workers", worker.displayName()),
+                    WorkersPage.badge(worker),
+                    Labels.duration(worker.sinceHeartbeat())))
             .toList();
     addSection(
         "Workers",

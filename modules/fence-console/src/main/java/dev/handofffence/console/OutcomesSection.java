@@ -17,10 +17,9 @@ record OutcomesSection(WorkDetails details) {
   /** Whether the provider has answered an attempt with an operation that finishes later. */
   static boolean wasAccepted(WorkDetails details, int leaseGeneration) {
     return details.outcomes().stream()
-        .anyMatch(
-            outcome ->
-                outcome.kind() == OutcomeView.Kind.ACCEPTED
-                    && outcome.leaseGeneration() == leaseGeneration);
+        .anyMatch(outcome ->
+            outcome.kind() == OutcomeView.Kind.ACCEPTED
+                && outcome.leaseGeneration() == leaseGeneration);
   }
 
   private static Html entry(OutcomeView outcome) {

@@ -181,9 +181,8 @@ final class OverviewAlerts {
     long queued =
         Urgency.jobs(
             statistics.unfinished().stream()
-                .filter(
-                    count ->
-                        count.contract().equals(name) && count.status() == DisplayStatus.QUEUED)
+                .filter(count ->
+                    count.contract().equals(name) && count.status() == DisplayStatus.QUEUED)
                 .toList());
     if (queued > 0) {
       sentences.add(
@@ -196,11 +195,10 @@ final class OverviewAlerts {
     sentences.add(
         urgency
             .openCircuit(name)
-            .map(
-                provider ->
-                    Html.of(
-                        "Check the provider <b>{}</b>, whose circuit breaker holds jobs back until a probe succeeds.",
-                        provider.name()))
+            .map(provider ->
+                Html.of(
+                    "Check the provider <b>{}</b>, whose circuit breaker holds jobs back until a probe succeeds.",
+                    provider.name()))
             .orElse(Html.of("Check the provider and your last release.")));
     addUrgent("Attempts of " + name + " keep failing", sentences, link);
   }
@@ -213,15 +211,14 @@ final class OverviewAlerts {
     statistics.unfinished().stream()
         .filter(count -> Urgency.isOverdue(count) && !urgency.isFailing(count.contract()))
         .max(Comparator.comparing(WorkCount::unpausedAge))
-        .ifPresent(
-            oldest ->
-                addUrgent(
-                    "Jobs are overdue",
-                    Html.of(
-                        "The oldest <b>{}</b> job has been due for {}. Check the workers and the limits.",
-                        oldest.contract(),
-                        Labels.duration(oldest.unpausedAge())),
-                    context.link("/attention", "Show problems")));
+        .ifPresent(oldest ->
+            addUrgent(
+                "Jobs are overdue",
+                Html.of(
+                    "The oldest <b>{}</b> job has been due for {}. Check the workers and the limits.",
+                    oldest.contract(),
+                    Labels.duration(oldest.unpausedAge())),
+                context.link("/attention", "Show problems")));
   }
 
   private void addFailingCalls() {

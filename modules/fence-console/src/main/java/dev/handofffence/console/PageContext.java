@@ -130,12 +130,11 @@ record PageContext(
   String url(String relativePath, Map<String, String> fields) {
     Map<String, String> plain = new LinkedHashMap<>();
     Map<String, String> personal = new LinkedHashMap<>();
-    fields.forEach(
-        (name, value) -> {
-          if (!value.isEmpty()) {
-            (PLAIN_FIELDS.contains(name) ? plain : personal).put(name, value);
-          }
-        });
+    fields.forEach((name, value) -> {
+      if (!value.isEmpty()) {
+        (PLAIN_FIELDS.contains(name) ? plain : personal).put(name, value);
+      }
+    });
     if (!personal.isEmpty()) {
       plain.put(SEALED, seals.seal(SEALED, personal));
     }
@@ -178,8 +177,8 @@ record PageContext(
     return canOperate()
         ? Html.of(
             """
-    <form class="inline" method="post" action="{}">{}{}{}</form>
-    """,
+            <form class="inline" method="post" action="{}">{}{}{}</form>
+            """,
             path(relativePath),
             token(subject),
             fields,

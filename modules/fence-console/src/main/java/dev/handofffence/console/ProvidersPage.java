@@ -60,11 +60,10 @@ final class ProvidersPage {
     pauses.forEach(pause -> parts.add(resumeSection(pause.target(), describe(pause), false)));
     providers.stream()
         .filter(ProvidersPage::isHeld)
-        .forEach(
-            provider ->
-                parts.add(
-                    resumeSection(
-                        provider.target(), state(provider), Urgency.hasOpenCircuit(provider))));
+        .forEach(provider ->
+            parts.add(
+                resumeSection(
+                    provider.target(), state(provider), Urgency.hasOpenCircuit(provider))));
     boolean showsScopes = context.showsScopes();
     if (providers.isEmpty()) {
       parts.add(Layout.messageBox("plain", "No job has been enqueued yet."));
@@ -199,9 +198,8 @@ final class ProvidersPage {
       pauses.stream()
           .map(PauseView::target)
           .filter(target -> target.contract().filter(contracts::contains).isPresent())
-          .forEach(
-              target ->
-                  states.add(Html.of("{} {}", Labels.badge("caution", "paused"), name(target))));
+          .forEach(target ->
+              states.add(Html.of("{} {}", Labels.badge("caution", "paused"), name(target))));
     }
     for (ProviderView view : views.subList(1, views.size())) {
       Optional<String> scope = view.target().scope().map(name -> "Scope " + name + ": ");
@@ -251,10 +249,10 @@ final class ProvidersPage {
     Html fields =
         Html.of(
             """
-    <label>Jobs<select name="jobs" required><option value="">Choose…</option>
-    <optgroup label="Providers">{}</optgroup><optgroup label="Job types">{}</optgroup>
-    {}<option value="all">All jobs</option></select></label>{}
-    """,
+            <label>Jobs<select name="jobs" required><option value="">Choose…</option>
+            <optgroup label="Providers">{}</optgroup><optgroup label="Job types">{}</optgroup>
+            {}<option value="all">All jobs</option></select></label>{}
+            """,
             options("pause", PROVIDER_PREFIX, providers.stream().map(ProviderView::name)),
             options(
                 "pause",
@@ -280,11 +278,11 @@ final class ProvidersPage {
     Html fields =
         Html.of(
             """
-    <label>Provider<select name="jobs" required><option value="">Choose…</option>{}</select></label>
-    {}<label>Concurrency<input type="number" name="concurrency" value="{}" min="1" placeholder="unlimited"></label>
-    <label>Rate<input type="number" name="rate" value="{}" min="1" placeholder="unlimited"></label>
-    <label>Per<select name="seconds"><option value="">Choose…</option>{}</select></label>
-    """,
+            <label>Provider<select name="jobs" required><option value="">Choose…</option>{}</select></label>
+            {}<label>Concurrency<input type="number" name="concurrency" value="{}" min="1" placeholder="unlimited"></label>
+            <label>Rate<input type="number" name="rate" value="{}" min="1" placeholder="unlimited"></label>
+            <label>Per<select name="seconds"><option value="">Choose…</option>{}</select></label>
+            """,
             options("limit", PROVIDER_PREFIX, providers.stream().map(ProviderView::name)),
             scopeField("limit", showsScopes),
             submitted("limit", "concurrency"),

@@ -28,12 +28,11 @@ record RefusedJobs(PageContext context) {
             "Refused jobs",
             List.of("Refused jobs", "Reason", "Code"),
             refused.entrySet().stream()
-                .map(
-                    each ->
-                        List.<Object>of(
-                            Labels.count(each.getValue(), "job", "jobs"),
-                            explain(each.getKey()),
-                            each.getKey().code()))
+                .map(each ->
+                    List.<Object>of(
+                        Labels.count(each.getValue(), "job", "jobs"),
+                        explain(each.getKey()),
+                        each.getKey().code()))
                 .toList()),
         links.isEmpty()
             ? Html.EMPTY

@@ -37,15 +37,14 @@ final class RequestThreads implements Executor, AutoCloseable {
 
   @Override
   public void execute(Runnable exchange) {
-    threads.execute(
-        () -> {
-          startTimeout();
-          try {
-            exchange.run();
-          } finally {
-            stopTimeout();
-          }
-        });
+    threads.execute(() -> {
+      startTimeout();
+      try {
+        exchange.run();
+      } finally {
+        stopTimeout();
+      }
+    });
   }
 
   /**
@@ -73,12 +72,11 @@ final class RequestThreads implements Executor, AutoCloseable {
 
   private synchronized void interruptOverdue() {
     try {
-      deadlines.forEach(
-          (thread, deadline) -> {
-            if (System.nanoTime() - deadline >= 0) {
-              thread.interrupt();
-            }
-          });
+      deadlines.forEach((thread, deadline) -> {
+        if (System.nanoTime() - deadline >= 0) {
+          thread.interrupt();
+        }
+      });
     } catch (OutOfMemoryError e) {
       // Swallow it, because the timer would never run a task again that has thrown.
     }

@@ -120,11 +120,10 @@ record ScheduleForm(PageContext context) implements Submission {
     return schedule
         .lastWorkId()
         .filter(id -> context.readsPayloads())
-        .map(
-            id ->
-                context
-                    .descriptions(operator.list(WorkFilter.byId(id).scope(schedule.scope()), 1))
-                    .get(id));
+        .map(id ->
+            context
+                .descriptions(operator.list(WorkFilter.byId(id).scope(schedule.scope()), 1))
+                .get(id));
   }
 
   private Html describe(ScheduleView schedule) {

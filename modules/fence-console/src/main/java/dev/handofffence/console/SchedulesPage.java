@@ -84,12 +84,11 @@ record SchedulesPage(PageContext context) {
         context.readsPayloads() ? ", label of the last job" : "",
         context.field("search"),
         Arrays.stream(ScheduleView.Status.values())
-            .map(
-                status ->
-                    Html.of(
-                        "<option{}>{}</option>",
-                        isSelected(status) ? " selected" : "",
-                        Labels.lower(status)))
+            .map(status ->
+                Html.of(
+                    "<option{}>{}</option>",
+                    isSelected(status) ? " selected" : "",
+                    Labels.lower(status)))
             .toList());
   }
 
@@ -119,10 +118,9 @@ record SchedulesPage(PageContext context) {
                 nextRun(schedule),
                 schedule
                     .lastWorkId()
-                    .map(
-                        id ->
-                            context.link(
-                                WorkPage.PATH + id, schedule.lastRunAt().map(Labels::timestamp))),
+                    .map(id ->
+                        context.link(
+                            WorkPage.PATH + id, schedule.lastRunAt().map(Labels::timestamp))),
                 Labels.count(schedule.skippedRuns())));
     if (context.canOperate()) {
       cells.add(new ScheduleForm(context).render(schedule));

@@ -142,12 +142,11 @@ final class SearchPage {
             .with(CURSOR_PARAMETER, next.before().map(UUID::toString).orElse(""))
             .url(context, "/work");
     return page.searchedBackTo()
-        .map(
-            time ->
-                Html.of(
-                    "<p>Searched back to {}. Older jobs may match. {}</p>",
-                    Labels.timestamp(time),
-                    context.link(path, "Continue the search")))
+        .map(time ->
+            Html.of(
+                "<p>Searched back to {}. Older jobs may match. {}</p>",
+                Labels.timestamp(time),
+                context.link(path, "Continue the search")))
         .orElseGet(() -> Html.of("<p>{}</p>", context.link(path, "Next page")));
   }
 
@@ -225,13 +224,12 @@ final class SearchPage {
   /** Renders the options of a field, starting with one that does not restrict the search. */
   private List<Html> options(String field, Stream<String> values, String anyLabel, String prefix) {
     return Stream.concat(Stream.of(""), values)
-        .map(
-            value ->
-                Html.of(
-                    "<option value=\"{}\"{}>{}</option>",
-                    value,
-                    value.equalsIgnoreCase(criteria.get(field)) ? Html.of(" selected") : Html.EMPTY,
-                    value.isEmpty() ? anyLabel : prefix + value))
+        .map(value ->
+            Html.of(
+                "<option value=\"{}\"{}>{}</option>",
+                value,
+                value.equalsIgnoreCase(criteria.get(field)) ? Html.of(" selected") : Html.EMPTY,
+                value.isEmpty() ? anyLabel : prefix + value))
         .toList();
   }
 

@@ -70,10 +70,8 @@ record Urgency(WorkStatistics statistics, List<ProviderView> providers) {
   List<WorkCount> recovering(String contract) {
     return statistics.unfinished().stream()
         .filter(count -> count.contract().equals(contract))
-        .filter(
-            count ->
-                count.status() == DisplayStatus.RETRYING
-                    || count.status() == DisplayStatus.CHECKING)
+        .filter(count ->
+            count.status() == DisplayStatus.RETRYING || count.status() == DisplayStatus.CHECKING)
         .filter(count -> count.code().filter(code -> !code.equals("awaiting_outcome")).isPresent())
         .toList();
   }

@@ -342,15 +342,13 @@ class AppliedOnceTest {
       Supplier<Screen> request = preview.confirmation().start();
       AtomicBoolean isDone = new AtomicBoolean();
       var observer =
-          CompletableFuture.runAsync(
-              () ->
-                  ConsoleFixture.await(
-                      () -> {
-                        waits.add(
-                            console.query(
-                                "SELECT max(xact_start) FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'"));
-                        return isDone.get();
-                      }));
+          CompletableFuture.runAsync(() ->
+              ConsoleFixture.await(() -> {
+                waits.add(
+                    console.query(
+                        "SELECT max(xact_start) FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'"));
+                return isDone.get();
+              }));
       result = request.get();
       isDone.set(true);
       observer.join();

@@ -201,11 +201,10 @@ class HiddenRowsTest {
   void failingCalls_haveANextPage() {
     IntStream.range(0, 103).forEach(i -> enqueue(Incident.PAYOUT.request("payout-" + i, "paid")));
     Worker.Builder worker = Worker.builder(console.queue()).register(new Incident().definition());
-    ConsoleFixture.await(
-        () -> {
-          worker.runOnce(200, Duration.ofMinutes(5));
-          return console.operator().failingCalls(WorkFilter.all(), 200).size() == 103;
-        });
+    ConsoleFixture.await(() -> {
+      worker.runOnce(200, Duration.ofMinutes(5));
+      return console.operator().failingCalls(WorkFilter.all(), 200).size() == 103;
+    });
 
     Screen last = console.open("/attention").click("103 calls").click("Next page");
 

@@ -103,11 +103,10 @@ class RequestLimitsTest {
   /** A request that has given up waiting counts too. */
   private static long waitingForTheirTurn(List<Thread> threads) {
     return threads.stream()
-        .filter(
-            thread ->
-                !thread.isAlive()
-                    || Stream.of(thread.getStackTrace())
-                        .anyMatch(frame -> frame.getClassName().endsWith(".Semaphore")))
+        .filter(thread ->
+            !thread.isAlive()
+                || Stream.of(thread.getStackTrace())
+                    .anyMatch(frame -> frame.getClassName().endsWith(".Semaphore")))
         .count();
   }
 

@@ -109,15 +109,15 @@ final class Bank implements AutoCloseable {
   void hangUp(int number, HangUp how) throws IOException, InterruptedException {
     awaitConnections(number);
     Connection connection = connections.get(number - 1);
-switch (how) {
-case TIMEOUT_RESPONSE -> {
-      String response = "HTTP/1.1 408 Request Timeout\r\nConnection: close\r\n\r\n";
-      connection.socket.getOutputStream().write(response.getBytes(ISO_8859_1));
-}
-case CLOSE -> connection.socket.shutdownOutput();
-case RESET -> connection.tcp.setSoLinger(true, 0);
-default -> {}
-}
+    switch (how) {
+      case TIMEOUT_RESPONSE -> {
+        String response = "HTTP/1.1 408 Request Timeout\r\nConnection: close\r\n\r\n";
+        connection.socket.getOutputStream().write(response.getBytes(ISO_8859_1));
+      }
+      case CLOSE -> connection.socket.shutdownOutput();
+      case RESET -> connection.tcp.setSoLinger(true, 0);
+      default -> {}
+    }
     connection.tcp.close();
     connection.reader.join(); // the socket is open until read() has returned
   }

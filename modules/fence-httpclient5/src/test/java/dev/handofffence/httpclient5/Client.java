@@ -65,18 +65,16 @@ enum Client {
     var builder =
         new OkHttpClient.Builder()
             .readTimeout(readTimeout)
-            .authenticator(
-                (route, response) ->
-                    response
-                        .request()
-                        .newBuilder()
-                        .header("Authorization", Credentials.basic("shop", "secret"))
-                        .build())
-            .addNetworkInterceptor(
-                chain -> {
-                  afterConnecting.run();
-                  return chain.proceed(chain.request());
-                });
+            .authenticator((route, response) ->
+                response
+                    .request()
+                    .newBuilder()
+                    .header("Authorization", Credentials.basic("shop", "secret"))
+                    .build())
+            .addNetworkInterceptor(chain -> {
+              afterConnecting.run();
+              return chain.proceed(chain.request());
+            });
     if (trusted != null) {
       builder.sslSocketFactory(trusted.tls().getSocketFactory(), trusted.trust());
     }

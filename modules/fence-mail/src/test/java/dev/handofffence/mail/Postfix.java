@@ -64,11 +64,11 @@ final class Postfix {
     StringBuilder services =
         new StringBuilder(
             """
-        cleanup unix n - n - 0 cleanup
-        rewrite unix - - n - - trivial-rewrite
-        proxymap unix - - n - - proxymap
-        anvil unix - - n - 1 anvil
-        """);
+            cleanup unix n - n - 0 cleanup
+            rewrite unix - - n - - trivial-rewrite
+            proxymap unix - - n - - proxymap
+            anvil unix - - n - 1 anvil
+            """);
     List<ServerSocket> reserved = new ArrayList<>();
     for (var listener : listeners.entrySet()) {
       ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());

@@ -135,12 +135,11 @@ class PostfixTest {
         WorkDefinition.of(RECEIPT)
             .alwaysAuthorized()
             .sendWith(
-                server.message(
-                    (message, work) -> {
-                      message.setFrom("shop@shop.test");
-                      message.setRecipients(RecipientType.TO, work.payload());
-                      message.setContent(html, "text/html");
-                    })));
+                server.message((message, work) -> {
+                  message.setFrom("shop@shop.test");
+                  message.setRecipients(RecipientType.TO, work.payload());
+                  message.setContent(html, "text/html");
+                })));
     return worker.run(RECEIPT.request("order-1", recipient));
   }
 }

@@ -105,12 +105,11 @@ class RepeatsTest {
   @ParameterizedTest
   @EnumSource
   void responseThatBreaksInANetworkInterceptor_isNotRepeated(Form form) throws IOException {
-    builder.addNetworkInterceptor(
-        chain -> {
-          Response response = chain.proceed(chain.request());
-          response.peekBody(100).close();
-          return response;
-        });
+    builder.addNetworkInterceptor(chain -> {
+      Response response = chain.proceed(chain.request());
+      response.peekBody(100).close();
+      return response;
+    });
     OkHttpClient client = connectedClient();
     answers.add(CUT_OFF);
 
@@ -194,13 +193,12 @@ class RepeatsTest {
   void staleConnectionOfAFollowUp_doesNotStartTheCallAgain(Form form) throws IOException {
     builder
         .authenticator((route, response) -> response.request())
-        .addNetworkInterceptor(
-            chain -> {
-              if (received.get() == 1) {
-                closeConnections();
-              }
-              return chain.proceed(chain.request());
-            });
+        .addNetworkInterceptor(chain -> {
+          if (received.get() == 1) {
+            closeConnections();
+          }
+          return chain.proceed(chain.request());
+        });
     OkHttpClient client = SendChecks.install(builder).build();
     answers.add("401");
 
@@ -212,12 +210,11 @@ class RepeatsTest {
 
   @Test
   void followUpAfterASlowResponse_isSent() throws IOException {
-    builder.authenticator(
-        (route, response) -> {
-          assertThatCode(() -> Nat.age(SendChecks.class, Duration.ofMinutes(1)))
-              .doesNotThrowAnyException();
-          return response.request();
-        });
+    builder.authenticator((route, response) -> {
+      assertThatCode(() -> Nat.age(SendChecks.class, Duration.ofMinutes(1)))
+          .doesNotThrowAnyException();
+      return response.request();
+    });
     OkHttpClient client = connectedClient();
     answers.add("401");
 

@@ -47,18 +47,17 @@ final class ExecutorValidator {
     for (Class<?> type : List.of(Worker.class, WorkerCustomizer.class)) {
       beans.getBeansOfType(type).keySet().forEach(name -> addWithDependencies(name, beans, used));
     }
-    executors.forEach(
-        (name, executor) -> {
-          if (!used.contains(name)
-              && definitions.values().stream()
-                  .map(each -> DefinitionParts.of((WorkDefinition<?, ?>) each))
-                  .noneMatch(parts -> executor.equals(parts.executor()))) {
-            throw new SetupException(
-                "No WorkDefinition uses the executor '" + name + "', so it would never run.",
-                "Add a @Bean method that takes the executor as a parameter and returns"
-                    + " WorkDefinition.of(contract).execute(executor).");
-          }
-        });
+    executors.forEach((name, executor) -> {
+      if (!used.contains(name)
+          && definitions.values().stream()
+              .map(each -> DefinitionParts.of((WorkDefinition<?, ?>) each))
+              .noneMatch(parts -> executor.equals(parts.executor()))) {
+        throw new SetupException(
+            "No WorkDefinition uses the executor '" + name + "', so it would never run.",
+            "Add a @Bean method that takes the executor as a parameter and returns"
+                + " WorkDefinition.of(contract).execute(executor).");
+      }
+    });
   }
 
   /**
@@ -107,19 +106,18 @@ final class ExecutorValidator {
    */
   private static void rejectTransactional(Map<String, ?> executors) {
     var transactions = new AnnotationTransactionAttributeSource(false);
-    executors.forEach(
-        (name, executor) -> {
-          Class<?> type = AopUtils.getTargetClass(executor);
-          if (transactions.getTransactionAttribute(EXECUTE, type) != null) {
-            throw new SetupException(
-                "The executor '"
-                    + name
-                    + "' ("
-                    + type.getName()
-                    + ") runs in a transaction: @Transactional is on its class or on execute.",
-                "Remove @Transactional. job.handOff(..) begins its own transaction and"
-                    + " commits it before the provider is called.");
-          }
-        });
+    executors.forEach((name, executor) -> {
+      Class<?> type = AopUtils.getTargetClass(executor);
+      if (transactions.getTransactionAttribute(EXECUTE, type) != null) {
+        throw new SetupException(
+            "The executor '"
+                + name
+                + "' ("
+                + type.getName()
+                + ") runs in a transaction: @Transactional is on its class or on execute.",
+            "Remove @Transactional. job.handOff(..) begins its own transaction and"
+                + " commits it before the provider is called.");
+      }
+    });
   }
 }

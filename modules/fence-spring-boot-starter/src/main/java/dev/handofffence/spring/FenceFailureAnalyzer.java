@@ -46,7 +46,8 @@ final class FenceFailureAnalyzer implements FailureAnalyzer {
     return switch (cause) {
       case SetupException setup -> new FailureAnalysis(setup.problem(), setup.fix(), setup);
       case FenceException fence -> new FailureAnalysis(fence.getMessage(), fix(fence), fence);
-      case BindException binding when FenceProperties.includes(binding.getName()) -> misnamedProperties(binding);
+      case BindException binding when FenceProperties.includes(binding.getName()) ->
+          misnamedProperties(binding);
       default -> null;
     };
   }

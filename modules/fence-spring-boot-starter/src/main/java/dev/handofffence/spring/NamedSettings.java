@@ -80,9 +80,8 @@ record NamedSettings<T>(
     Binder binder = new Binder(translated, new PropertySourcesPlaceholdersResolver(environment));
     BindHandler handler = new DurationUnits().apply(BindHandler.DEFAULT);
     Map<String, T> bound = new LinkedHashMap<>();
-    groups.forEach(
-        (name, group) ->
-            binder.bind(group, Bindable.of(type), handler).ifBound(each -> bound.put(name, each)));
+    groups.forEach((name, group) ->
+        binder.bind(group, Bindable.of(type), handler).ifBound(each -> bound.put(name, each)));
     return bound;
   }
 

@@ -3,7 +3,6 @@ package dev.handofffence.spring;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.core.task.VirtualThreadTaskExecutor;

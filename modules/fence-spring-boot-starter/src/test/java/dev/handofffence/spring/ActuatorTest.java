@@ -118,12 +118,11 @@ class ActuatorTest {
 
   @Test
   void worker_contributesToHealthButNotLiveness() {
-    Eventually.that(
-        () -> {
-          JsonNode fence = json("health").at("/components/fence");
-          assertThat(fence.at("/status").asText()).isEqualTo("UP");
-          assertThat(fence.at("/details/state").asText()).isEqualTo("HEALTHY");
-        });
+    Eventually.that(() -> {
+      JsonNode fence = json("health").at("/components/fence");
+      assertThat(fence.at("/status").asText()).isEqualTo("UP");
+      assertThat(fence.at("/details/state").asText()).isEqualTo("HEALTHY");
+    });
     assertThat(get("health/liveness")).contains("UP").doesNotContain("fence");
   }
 
@@ -168,10 +167,8 @@ class ActuatorTest {
   }
 
   private static void awaitWorkerState(String state) {
-    Eventually.that(
-        () ->
-            assertThat(json("health").at("/components/fence/details/state").asText())
-                .isEqualTo(state));
+    Eventually.that(() ->
+        assertThat(json("health").at("/components/fence/details/state").asText()).isEqualTo(state));
   }
 
   /** Returns the library's Prometheus samples, keyed by name and labels. */
@@ -204,29 +201,26 @@ class ActuatorTest {
     // The "retrying" metric omits a job while its attempt is running. The next assertions
     // therefore poll Actuator until they observe a job between two attempts. A scrape that overlaps
     // a refresh can have the job in only one of its gauges.
-    Eventually.that(
-        () -> {
-          Map<String, Double> now = samples();
-          assertThat(now).containsKeys(RETRYING, LAG, RETRIED);
-          seenSamples.addAll(now.keySet());
-        });
+    Eventually.that(() -> {
+      Map<String, Double> now = samples();
+      assertThat(now).containsKeys(RETRYING, LAG, RETRIED);
+      seenSamples.addAll(now.keySet());
+    });
     assertThat(json("fence").at("/workers/0/name").asText()).isNotBlank();
-    Eventually.that(
-        () ->
-            assertThat(json("fence").at("/retrying/0").toString())
-                .contains("\"charge-card\"", "\"IllegalStateException\""));
+    Eventually.that(() ->
+        assertThat(json("fence").at("/retrying/0").toString())
+            .contains("\"charge-card\"", "\"IllegalStateException\""));
 
     // Revoke customer 3's authorization, so that the next handoff for the order "withdrawn" is
     // denied. That job is then suspended, because its attempts during the outage were ambiguous.
     database.update("update customer set may_charge = false where id = 3");
     Eventually.that(() -> assertThat(samples()).containsEntry(SUSPENDED, 1.0));
     bank.isDown = false;
-    Eventually.that(
-        () ->
-            assertThat(samples())
-                .containsEntry(SUCCEEDED, 2.0)
-                .containsEntry(SUSPENDED, 1.0)
-                .doesNotContainKey(RETRYING));
+    Eventually.that(() ->
+        assertThat(samples())
+            .containsEntry(SUCCEEDED, 2.0)
+            .containsEntry(SUSPENDED, 1.0)
+            .doesNotContainKey(RETRYING));
 
     seenSamples.addAll(samples().keySet());
     assertThat(seenSamples.stream().map(ActuatorTest::meter).distinct())

@@ -90,14 +90,12 @@ class AheadOfTimeTest {
       Map<String, Object> atBuildTime, Map<String, Object> atRunTime) {
     TestDatabase database = TestDatabase.deployed();
     SpringApplication application = new SpringApplication(Application.class, StripeJob.class);
-    application.addInitializers(
-        context -> {
-          var sources = context.getEnvironment().getPropertySources();
-          sources.addFirst(new MapPropertySource("deployment", atBuildTime));
-          context.addBeanFactoryPostProcessor(
-              beans ->
-                  sources.replace("deployment", new MapPropertySource("deployment", atRunTime)));
-        });
+    application.addInitializers(context -> {
+      var sources = context.getEnvironment().getPropertySources();
+      sources.addFirst(new MapPropertySource("deployment", atBuildTime));
+      context.addBeanFactoryPostProcessor(
+          beans -> sources.replace("deployment", new MapPropertySource("deployment", atRunTime)));
+    });
     return application.run(
         database.settings(
             "--server.port=0",

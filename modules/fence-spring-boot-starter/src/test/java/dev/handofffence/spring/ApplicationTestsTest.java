@@ -68,12 +68,11 @@ class ApplicationTestsTest {
       return WorkDefinition.of(MAIL)
           .alwaysAuthorized()
           .sendWith(
-              server.message(
-                  (message, work) -> {
-                    message.setFrom("shop@example.com");
-                    message.setRecipients(RecipientType.TO, work.payload());
-                    message.setText("Welcome");
-                  }));
+              server.message((message, work) -> {
+                message.setFrom("shop@example.com");
+                message.setRecipients(RecipientType.TO, work.payload());
+                message.setText("Welcome");
+              }));
     }
   }
 
@@ -167,12 +166,11 @@ class ApplicationTestsTest {
               () -> worker.advance(Duration.ofHours(1)),
               () -> worker.verifyFailureModes(request, FakeProvider.returning(() -> "")));
       new TransactionTemplate(context.getBean(PlatformTransactionManager.class))
-          .executeWithoutResult(
-              status -> {
-                context.getBean(WorkQueue.class).enqueue(request);
-                calls.forEach(
-                    call -> assertThatThrownBy(call).hasMessageContaining("Remove @Transactional"));
-              });
+          .executeWithoutResult(status -> {
+            context.getBean(WorkQueue.class).enqueue(request);
+            calls.forEach(
+                call -> assertThatThrownBy(call).hasMessageContaining("Remove @Transactional"));
+          });
       worker.runDue();
       assertThat(worker.enqueued(Ping.CONTRACT).get(0).effect()).isEqualTo(Effect.YES);
     }

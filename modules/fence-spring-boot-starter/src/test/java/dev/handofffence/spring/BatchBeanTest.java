@@ -56,12 +56,9 @@ class BatchBeanTest {
                 assertThat(acknowledged.await(5, MINUTES)).isTrue();
                 return job -> Outcome.applied(null, "tr_" + job.key());
               })
-          .onCompletion(
-              (tx, job) ->
-                  db.update(
-                      "update seller set paid = ? where id = ?",
-                      job.effect().name(),
-                      job.payload()));
+          .onCompletion((tx, job) ->
+              db.update(
+                  "update seller set paid = ? where id = ?", job.effect().name(), job.payload()));
     }
 
     private static Optional<String> iban(JdbcTemplate db, int seller) {
@@ -93,12 +90,11 @@ class BatchBeanTest {
         marketplace.acknowledged.countDown();
       }
       String paid = "select id from seller where paid = ?";
-      Eventually.that(
-          () -> {
-            assertThat(db.queryForList(paid, Integer.class, "YES")).hasSize(SELLERS);
-            assertThat(db.queryForList(paid, Integer.class, "NO")).containsExactly(0);
-            assertThat(count(meters, "fence.attempts")).isEqualTo(SELLERS + 1);
-          });
+      Eventually.that(() -> {
+        assertThat(db.queryForList(paid, Integer.class, "YES")).hasSize(SELLERS);
+        assertThat(db.queryForList(paid, Integer.class, "NO")).containsExactly(0);
+        assertThat(count(meters, "fence.attempts")).isEqualTo(SELLERS + 1);
+      });
       assertThat(marketplace.files).hasSize(1);
       assertThat(marketplace.files.get(0)).hasSize(SELLERS).doesNotContain("iban-0");
       assertThat(count(meters, "fence.attempts", "outcome", "succeeded")).isEqualTo(SELLERS);

@@ -45,15 +45,14 @@ class ConcurrentStartTest {
 
   private ConfigurableApplicationContext start(TestDatabase database, CyclicBarrier barrier) {
     SpringApplication application = new SpringApplication(ShopApplication.class);
-    application.addInitializers(
-        context -> {
-          loggingSetup.release();
-          try {
-            barrier.await(5, TimeUnit.MINUTES);
-          } catch (Exception e) {
-            throw new IllegalStateException(e);
-          }
-        });
+    application.addInitializers(context -> {
+      loggingSetup.release();
+      try {
+        barrier.await(5, TimeUnit.MINUTES);
+      } catch (Exception e) {
+        throw new IllegalStateException(e);
+      }
+    });
     loggingSetup.acquireUninterruptibly();
     return application.run(
         database.settings("--spring.main.web-application-type=none", "--fence.schema.mode=deploy"));

@@ -134,10 +134,9 @@ class ConsoleTest {
       return login(http, setup)
           .sessionManagement(
               sessions -> sessions.sessionCreationPolicy(SessionCreationPolicy.STATELESS))
-          .csrf(
-              csrf ->
-                  csrf.csrfTokenRepository(CookieCsrfTokenRepository.withHttpOnlyFalse())
-                      .csrfTokenRequestHandler(new XorCsrfTokenRequestAttributeHandler()::handle));
+          .csrf(csrf ->
+              csrf.csrfTokenRepository(CookieCsrfTokenRepository.withHttpOnlyFalse())
+                  .csrfTokenRequestHandler(new XorCsrfTokenRequestAttributeHandler()::handle));
     }
 
     private static HttpSecurity exemptConsole(HttpSecurity http) throws Exception {

@@ -136,31 +136,28 @@ class DeployedShop {
   @Bean
   WorkDefinition<Charge, String> charge(StripeAccount stripe, JdbcTemplate db) {
     return WorkDefinition.of(CHARGE)
-        .authorize(
-            (tx, job) ->
-                Boolean.TRUE.equals(
-                    db.queryForObject(
-                        "SELECT cents = ? FROM orders WHERE tenant = ? AND id = ? FOR UPDATE",
-                        Boolean.class,
-                        job.payload().cents(),
-                        tenant(),
-                        job.payload().order())))
-        .sendWith(
-            stripe.payment(
-                (Charge charge) ->
-                    PaymentIntentCreateParams.builder()
-                        .setAmount(charge.cents())
-                        .setCurrency("usd")
-                        .setCustomer("cus_" + tenant())
-                        .setDescription(Integer.toString(charge.order()))
-                        .setPaymentMethod(charge.method())))
-        .onCompletion(
-            (tx, job) ->
-                db.update(
-                    "UPDATE orders SET payment = ?, bookings = bookings + 1 WHERE tenant = ? AND id = ?",
-                    job.effect() == Effect.YES ? job.result().orElseThrow() : "unpaid",
+        .authorize((tx, job) ->
+            Boolean.TRUE.equals(
+                db.queryForObject(
+                    "SELECT cents = ? FROM orders WHERE tenant = ? AND id = ? FOR UPDATE",
+                    Boolean.class,
+                    job.payload().cents(),
                     tenant(),
-                    job.payload().order()));
+                    job.payload().order())))
+        .sendWith(
+            stripe.payment((Charge charge) ->
+                PaymentIntentCreateParams.builder()
+                    .setAmount(charge.cents())
+                    .setCurrency("usd")
+                    .setCustomer("cus_" + tenant())
+                    .setDescription(Integer.toString(charge.order()))
+                    .setPaymentMethod(charge.method())))
+        .onCompletion((tx, job) ->
+            db.update(
+                "UPDATE orders SET payment = ?, bookings = bookings + 1 WHERE tenant = ? AND id = ?",
+                job.effect() == Effect.YES ? job.result().orElseThrow() : "unpaid",
+                tenant(),
+                job.payload().order()));
   }
 
   /** Takes an order of any tenant. A repeated request enqueues its job again. */
@@ -179,17 +176,16 @@ class DeployedShop {
               Instant due = Instant.now().plus(Duration.parse(request.pathVariable("delay")));
               TENANT.set(request.pathVariable("tenant"));
               try {
-                transactions.executeWithoutResult(
-                    status -> {
-                      db.update(
-                          "INSERT INTO orders VALUES (?, ?, ?) ON CONFLICT DO NOTHING",
-                          tenant(),
-                          charge.order(),
-                          charge.cents());
-                      queue
-                          .scope(tenant())
-                          .enqueue(CHARGE.request("order-" + charge.order(), charge).runAt(due));
-                    });
+                transactions.executeWithoutResult(status -> {
+                  db.update(
+                      "INSERT INTO orders VALUES (?, ?, ?) ON CONFLICT DO NOTHING",
+                      tenant(),
+                      charge.order(),
+                      charge.cents());
+                  queue
+                      .scope(tenant())
+                      .enqueue(CHARGE.request("order-" + charge.order(), charge).runAt(due));
+                });
               } finally {
                 TENANT.remove();
               }

@@ -137,11 +137,10 @@ class ExistingApplicationPageTest {
 
   @Test
   void schemaThatFlywayHasCleaned_isExplained(CapturedOutput log) {
-    assertThatThrownBy(
-            () ->
-                new SpringApplicationBuilder(Cleaning.class)
-                    .web(WebApplicationType.NONE)
-                    .run(settings(ALLOW_CLEAN, "--spring.flyway.schemas=public,durable")))
+    assertThatThrownBy(() ->
+            new SpringApplicationBuilder(Cleaning.class)
+                .web(WebApplicationType.NONE)
+                .run(settings(ALLOW_CLEAN, "--spring.flyway.schemas=public,durable")))
         .hasStackTraceContaining("DUR400");
 
     assertThat(log)

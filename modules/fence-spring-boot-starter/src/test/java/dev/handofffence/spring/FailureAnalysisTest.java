@@ -19,7 +19,6 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.postgresql.ds.PGSimpleDataSource;
-import org.springframework.beans.factory.BeanCreationException;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.context.annotation.Bean;
 import org.springframework.mock.env.MockEnvironment;
@@ -73,11 +72,10 @@ class FailureAnalysisTest {
     MockEnvironment settings = new MockEnvironment().withProperty("fence.schema.mode", mode);
 
     assertThat(Problem.values())
-        .allSatisfy(
-            problem ->
-                assertThat(analyze(new FenceException(problem), settings).getAction())
-                    .isNotBlank()
-                    .doesNotContain("fence.schema.mode=deploy"));
+        .allSatisfy(problem ->
+            assertThat(analyze(new FenceException(problem), settings).getAction())
+                .isNotBlank()
+                .doesNotContain("fence.schema.mode=deploy"));
   }
 
   @Test

@@ -48,11 +48,10 @@ class NamedSettingsTest {
                 "FENCE_PROVIDERS_" + name + "_LIMIT_CONCURRENCY", "2",
                 "FENCE_RETENTION_CONTRACTS_" + name + "_KEY_TTL", "3650d"))) {
       WorkOperator operator = context.getBean(WorkOperator.class);
-      Eventually.that(
-          () ->
-              assertThat(operator.flow().providers())
-                  .extracting(ProviderView::limit)
-                  .containsExactly(Limit.concurrency(2)));
+      Eventually.that(() ->
+          assertThat(operator.flow().providers())
+              .extracting(ProviderView::limit)
+              .containsExactly(Limit.concurrency(2)));
     }
   }
 

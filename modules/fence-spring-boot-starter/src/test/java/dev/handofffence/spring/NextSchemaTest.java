@@ -58,10 +58,9 @@ class NextSchemaTest {
 
       metrics.watch(operator);
 
-      Eventually.that(
-          () ->
-              assertThat(registry.find(WorkMetrics.PAUSES).gauges())
-                  .anyMatch(gauge -> gauge.value() > 0));
+      Eventually.that(() ->
+          assertThat(registry.find(WorkMetrics.PAUSES).gauges())
+              .anyMatch(gauge -> gauge.value() > 0));
     }
   }
 
@@ -73,9 +72,8 @@ class NextSchemaTest {
   private static void runJob(ConfigurableApplicationContext application, String key) {
     WorkQueue queue = application.getBean(WorkQueue.class);
     queue.enqueueAndCommit(Ping.CONTRACT.request(key, "1"));
-    Eventually.that(
-        () ->
-            assertThat(queue.find(Ping.CONTRACT, key).orElseThrow().state())
-                .isEqualTo(WorkState.SUCCEEDED));
+    Eventually.that(() ->
+        assertThat(queue.find(Ping.CONTRACT, key).orElseThrow().state())
+            .isEqualTo(WorkState.SUCCEEDED));
   }
 }

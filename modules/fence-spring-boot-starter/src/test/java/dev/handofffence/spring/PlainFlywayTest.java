@@ -37,10 +37,9 @@ class PlainFlywayTest {
             database, Map.of("fence.schema.mode", mode), OneDatabase.class, Ping.class)) {
       WorkQueue queue = context.getBean(WorkQueue.class);
       queue.enqueueAndCommit(Ping.CONTRACT.request("one", "1"));
-      Eventually.that(
-          () ->
-              assertThat(queue.find(Ping.CONTRACT, "one").orElseThrow().state())
-                  .isEqualTo(WorkState.SUCCEEDED));
+      Eventually.that(() ->
+          assertThat(queue.find(Ping.CONTRACT, "one").orElseThrow().state())
+              .isEqualTo(WorkState.SUCCEEDED));
     }
   }
 }

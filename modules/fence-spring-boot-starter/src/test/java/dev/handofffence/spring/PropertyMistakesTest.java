@@ -86,10 +86,8 @@ class PropertyMistakesTest {
       return durationsIn(key + ".name", type.getGeneric(1));
     } else if (type.toClass().isRecord()) {
       return Stream.of(type.toClass().getRecordComponents())
-          .flatMap(
-              part ->
-                  durationsIn(
-                      key + "." + dashed(part), ResolvableType.forType(part.getGenericType())));
+          .flatMap(part ->
+              durationsIn(key + "." + dashed(part), ResolvableType.forType(part.getGenericType())));
     }
     return type.toClass() == Duration.class ? Stream.of(key) : Stream.empty();
   }
@@ -109,12 +107,10 @@ class PropertyMistakesTest {
   @ParameterizedTest
   @ValueSource(strings = {"20", "+20", "020", "${undefined:20}"})
   void numberInAnyForm_isRefusedWithoutStripe(String value) {
-    assertThatThrownBy(
-            () ->
-                SmallContext.start(
-                    context ->
-                        context.registerBean(DataSource.class, () -> new PGSimpleDataSource()),
-                    Map.of("fence.worker.drain-timeout", value)))
+    assertThatThrownBy(() ->
+            SmallContext.start(
+                context -> context.registerBean(DataSource.class, () -> new PGSimpleDataSource()),
+                Map.of("fence.worker.drain-timeout", value)))
         .rootCause()
         .hasMessageContaining("no unit");
   }

@@ -55,12 +55,11 @@ class ProviderBeansTest {
       return WorkDefinition.of(RECEIPT)
           .alwaysAuthorized()
           .sendWith(
-              mail.message(
-                  (message, work) -> {
-                    message.setFrom("shop@example.com");
-                    message.setRecipients(RecipientType.TO, work.payload());
-                    message.setText("Thank you");
-                  }));
+              mail.message((message, work) -> {
+                message.setFrom("shop@example.com");
+                message.setRecipients(RecipientType.TO, work.payload());
+                message.setText("Thank you");
+              }));
     }
   }
 

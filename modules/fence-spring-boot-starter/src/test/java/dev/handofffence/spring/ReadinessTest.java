@@ -33,15 +33,13 @@ class ReadinessTest {
     List<Integer> slots = new ArrayList<>();
     List<Thread> earlier = retentionThreads();
 
-    assertThatThrownBy(
-            () ->
-                start(
-                    context -> {
-                      enqueue(context);
-                      slots.add(context.getBean(Worker.class).health().concurrency());
-                      assertThat(retentionThreads()).isSubsetOf(earlier);
-                      throw new IllegalStateException("the configuration is wrong");
-                    }))
+    assertThatThrownBy(() ->
+            start(context -> {
+              enqueue(context);
+              slots.add(context.getBean(Worker.class).health().concurrency());
+              assertThat(retentionThreads()).isSubsetOf(earlier);
+              throw new IllegalStateException("the configuration is wrong");
+            }))
         .hasMessage("the configuration is wrong");
 
     assertThat(slots).as("the worker was never started").containsExactly(0);
@@ -50,10 +48,9 @@ class ReadinessTest {
   @Test
   void readyApplication_runsJobsAlsoAfterARestart() {
     try (var context = start(ReadinessTest::enqueue)) {
-      Eventually.that(
-          () ->
-              assertThat(context.getBean(WorkQueue.class).find(Ping.CONTRACT, "1").map(Work::state))
-                  .contains(WorkState.SUCCEEDED));
+      Eventually.that(() ->
+          assertThat(context.getBean(WorkQueue.class).find(Ping.CONTRACT, "1").map(Work::state))
+              .contains(WorkState.SUCCEEDED));
       Worker worker = context.getBean(Worker.class);
 
       context.stop();

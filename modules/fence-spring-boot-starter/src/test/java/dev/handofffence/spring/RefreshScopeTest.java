@@ -23,13 +23,12 @@ class RefreshScopeTest {
 
   @Test
   void dataSourceThatCanBeReplaced_failsTheStartup() {
-    assertThatThrownBy(
-            () ->
-                SmallContext.start(
-                    context ->
-                        context.getBeanFactory().registerScope("refresh", new SimpleThreadScope()),
-                    Map.of(),
-                    RefreshableDatabase.class))
+    assertThatThrownBy(() ->
+            SmallContext.start(
+                context ->
+                    context.getBeanFactory().registerScope("refresh", new SimpleThreadScope()),
+                Map.of(),
+                RefreshableDatabase.class))
         .rootCause()
         .isInstanceOf(SetupException.class)
         .hasMessageContaining("@RefreshScope");

@@ -39,10 +39,9 @@ class RestrictedRolesTest {
     try (var context = SmallContext.start(DATABASE, settings(), OneDatabase.class, Ping.class)) {
       WorkQueue queue = context.getBean(WorkQueue.class);
       queue.enqueueAndCommit(Ping.CONTRACT.request("one", "1"));
-      Eventually.that(
-          () ->
-              assertThat(queue.find(Ping.CONTRACT, "one").orElseThrow().state())
-                  .isEqualTo(WorkState.SUCCEEDED));
+      Eventually.that(() ->
+          assertThat(queue.find(Ping.CONTRACT, "one").orElseThrow().state())
+              .isEqualTo(WorkState.SUCCEEDED));
       assertThat(context.getBeanNamesForType(DataSource.class)).hasSize(1);
     }
   }

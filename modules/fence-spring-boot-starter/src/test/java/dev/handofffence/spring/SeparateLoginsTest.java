@@ -215,10 +215,9 @@ class SeparateLoginsTest {
     try (context) {
       WorkQueue queue = context.getBean(WorkQueue.class);
       queue.enqueueAndCommit(Ping.CONTRACT.request("one", "1"));
-      Eventually.that(
-          () ->
-              assertThat(queue.find(Ping.CONTRACT, "one").orElseThrow().state())
-                  .isEqualTo(WorkState.SUCCEEDED));
+      Eventually.that(() ->
+          assertThat(queue.find(Ping.CONTRACT, "one").orElseThrow().state())
+              .isEqualTo(WorkState.SUCCEEDED));
     }
   }
 }

@@ -177,10 +177,8 @@ class SpringPageTest {
         String port = application.getEnvironment().getProperty("local.server.port");
         String order = "http://localhost:" + port + "/orders?id=" + new UUID(0, 1) + "&cents=1999";
         assertThat(post(order)).isEqualTo("accepted");
-        Eventually.that(
-            () ->
-                assertThat(printed.toString(StandardCharsets.UTF_8))
-                    .contains("Charged 1999 cents"));
+        Eventually.that(() ->
+            assertThat(printed.toString(StandardCharsets.UTF_8)).contains("Charged 1999 cents"));
         assertThat(post(order)).isEqualTo("accepted");
       }
     } finally {
@@ -287,13 +285,12 @@ class SpringPageTest {
           .forEach(field -> fields.put(field.group(1), field.group(2)));
       fields.remove("action");
       StringBuilder signed = new StringBuilder(cancel);
-      fields.forEach(
-          (name, value) ->
-              signed
-                  .append('&')
-                  .append(name)
-                  .append('=')
-                  .append(URLEncoder.encode(value, StandardCharsets.UTF_8)));
+      fields.forEach((name, value) ->
+          signed
+              .append('&')
+              .append(name)
+              .append('=')
+              .append(URLEncoder.encode(value, StandardCharsets.UTF_8)));
       assertThat(viaProxy(url, "anna.PAYMENTS", cancel).statusCode()).as("forged").isEqualTo(403);
       assertThat(viaProxy(url, "anna.PAYMENTS", signed.toString()).statusCode()).isLessThan(400);
       assertThat(viaProxy(host + "/stripe/webhook", "", "{}").statusCode())

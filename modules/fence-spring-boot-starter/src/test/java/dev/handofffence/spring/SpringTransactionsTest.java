@@ -74,13 +74,12 @@ class SpringTransactionsTest {
   @Test
   void changedEntities_areWrittenByFlush() {
     int rowCount =
-        transactions.inNewTransaction(
-            tx -> {
-              persistNote("flushed");
-              assertThat(count(tx, "flushed")).isZero();
-              transactions.flush(tx);
-              return count(tx, "flushed");
-            });
+        transactions.inNewTransaction(tx -> {
+          persistNote("flushed");
+          assertThat(count(tx, "flushed")).isZero();
+          transactions.flush(tx);
+          return count(tx, "flushed");
+        });
     assertThat(rowCount).isEqualTo(1);
   }
 
@@ -93,13 +92,11 @@ class SpringTransactionsTest {
 
   @Test
   void failedTransaction_isRolledBack() {
-    assertThatThrownBy(
-            () ->
-                transactions.inNewTransaction(
-                    tx -> {
-                      tx.dsl().execute("insert into note values ('undone')");
-                      throw new IOException("checked");
-                    }))
+    assertThatThrownBy(() ->
+            transactions.inNewTransaction(tx -> {
+              tx.dsl().execute("insert into note values ('undone')");
+              throw new IOException("checked");
+            }))
         .hasRootCauseMessage("checked");
     assertThat(transactions.<Integer>inNewTransaction(tx -> count(tx, "undone"))).isZero();
   }

@@ -28,12 +28,11 @@ final class StripeApplication {
     return WorkDefinition.of(CHARGE)
         .alwaysAuthorized()
         .sendWith(
-            stripe.payment(
-                (String method) ->
-                    PaymentIntentCreateParams.builder()
-                        .setAmount(1999L)
-                        .setCurrency("usd")
-                        .setPaymentMethod(method)));
+            stripe.payment((String method) ->
+                PaymentIntentCreateParams.builder()
+                    .setAmount(1999L)
+                    .setCurrency("usd")
+                    .setPaymentMethod(method)));
   }
 
   static SpringApplication of(FakeStripe stripe, Class<?>... sources) {

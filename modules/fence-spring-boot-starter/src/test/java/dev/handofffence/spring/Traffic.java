@@ -91,16 +91,15 @@ final class Traffic implements AutoCloseable {
         .filter(payment -> !"pm_card_visa".equals(payment.params().get("payment_method")))
         .filter(payment -> settlesDebits && !delivered.contains(payment.id()))
         .findFirst()
-        .ifPresent(
-            payment -> {
-              FakeStripe.Event event = deployments.stripe.update(payment.id(), "succeeded");
-              int status = post("/stripe/webhook", event.body(), event.signature());
-              if (status == 200) {
-                delivered.add(payment.id());
-              } else if (status == 500) {
-                tenantsWithFailedEvents.add(tenant);
-              }
-            });
+        .ifPresent(payment -> {
+          FakeStripe.Event event = deployments.stripe.update(payment.id(), "succeeded");
+          int status = post("/stripe/webhook", event.body(), event.signature());
+          if (status == 200) {
+            delivered.add(payment.id());
+          } else if (status == 500) {
+            tenantsWithFailedEvents.add(tenant);
+          }
+        });
   }
 
   private int post(String path, String body, String signature) {
@@ -132,20 +131,16 @@ final class Traffic implements AutoCloseable {
 
   /** Waits until an event of one of the store's tenants has been answered with HTTP 500. */
   void awaitFailedEvent(String store) {
-    await(
-        () ->
-            assertThat(tenantsWithFailedEvents)
-                .containsAnyElementsOf(Deployments.tenantsOf(store)));
+    await(() ->
+        assertThat(tenantsWithFailedEvents).containsAnyElementsOf(Deployments.tenantsOf(store)));
   }
 
   void awaitBookings(String store) {
     JdbcTemplate db = new JdbcTemplate(deployments.owner(store));
-    await(
-        () ->
-            assertThat(
-                    db.queryForObject("SELECT count(*) FROM orders WHERE bookings > 0", int.class))
-                .as("booked orders in %s", store)
-                .isEqualTo(lastOrder * Deployments.tenantsOf(store).size()));
+    await(() ->
+        assertThat(db.queryForObject("SELECT count(*) FROM orders WHERE bookings > 0", int.class))
+            .as("booked orders in %s", store)
+            .isEqualTo(lastOrder * Deployments.tenantsOf(store).size()));
   }
 
   /** Polls slowly, because each query opens a connection. */

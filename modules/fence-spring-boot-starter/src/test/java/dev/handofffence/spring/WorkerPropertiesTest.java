@@ -113,8 +113,10 @@ class WorkerPropertiesTest {
   @Test
   void virtualThreads_runTheExecutors() {
     Map<String, Object> properties = Map.of("fence.worker.virtual-threads", "true");
-    var threads = (Executor) optionsSetBy(properties).getOrDefault("threadPool", List.of()).getFirst();
-    assertThat(CompletableFuture.supplyAsync(Thread::currentThread, threads).join().isVirtual()).isTrue();
+    var threads =
+        (Executor) optionsSetBy(properties).getOrDefault("threadPool", List.of()).getFirst();
+    assertThat(CompletableFuture.supplyAsync(Thread::currentThread, threads).join().isVirtual())
+        .isTrue();
   }
 
   /** Returns the arguments of each builder method that the starter calls for these properties. */

@@ -16,13 +16,12 @@ public class SalesJobs {
     return WorkDefinition.of(Sales.CHARGE)
         .authorize((tx, job) -> sales.mayCharge(job))
         .sendWith(
-            stripe.payment(
-                (Charge charge) ->
-                    PaymentIntentCreateParams.builder()
-                        .setCustomer(charge.customer())
-                        .setPaymentMethod(charge.method())
-                        .setAmount(charge.cents())
-                        .setCurrency("usd")))
+            stripe.payment((Charge charge) ->
+                PaymentIntentCreateParams.builder()
+                    .setCustomer(charge.customer())
+                    .setPaymentMethod(charge.method())
+                    .setAmount(charge.cents())
+                    .setCurrency("usd")))
         .onCompletion((tx, job) -> sales.recordPayment(job));
   }
 }

@@ -12,10 +12,9 @@ public record Tenants(DataSource pool, TenantSetting setting) {
   public <T> T inTenant(TransactionalCallable<T> body) {
     var unqualified = new Settings().withRenderSchema(false);
     return DSL.using(pool, SQLDialect.POSTGRES, unqualified)
-        .transactionResult(
-            tx -> {
-              tx.dsl().execute("SET LOCAL " + setting.of(CurrentTenant.NAME.get()));
-              return body.run(tx);
-            });
+        .transactionResult(tx -> {
+          tx.dsl().execute("SET LOCAL " + setting.of(CurrentTenant.NAME.get()));
+          return body.run(tx);
+        });
   }
 }

@@ -36,11 +36,10 @@ interface Charges<X extends Exception> {
 
   default boolean askedForAuthentication() throws X {
     return list().stream()
-        .anyMatch(
-            charge ->
-                Operation.isAboutAuthentication(charge.getFailureCode())
-                    || (charge.getOutcome() != null
-                        && Operation.isAboutAuthentication(charge.getOutcome().getReason())));
+        .anyMatch(charge ->
+            Operation.isAboutAuthentication(charge.getFailureCode())
+                || (charge.getOutcome() != null
+                    && Operation.isAboutAuthentication(charge.getOutcome().getReason())));
   }
 
   /** Returns the charge that the bank approved, even if it was then released or returned. */

@@ -68,12 +68,10 @@ record PaymentRequest(PaymentIntentCreateParams params) implements Request {
     }
     var list =
         PaymentIntentListParams.builder().setCustomer(params.getCustomer()).setLimit(PAGE_SIZE);
-    return Optional.of(
-        after -> {
-          var page =
-              stripe.v1().paymentIntents().list(list.setStartingAfter(after).build(), options);
-          return new Page(page.getData().stream().map(Operation::of).toList(), page.getHasMore());
-        });
+    return Optional.of(after -> {
+      var page = stripe.v1().paymentIntents().list(list.setStartingAfter(after).build(), options);
+      return new Page(page.getData().stream().map(Operation::of).toList(), page.getHasMore());
+    });
   }
 
   @Override
@@ -83,11 +81,10 @@ record PaymentRequest(PaymentIntentCreateParams params) implements Request {
             .setQuery("metadata['" + Kind.PAYMENT.providerKey + "']:'" + providerKey + "'")
             .setLimit(PAGE_SIZE)
             .build();
-    return Optional.of(
-        after -> {
-          // Only the first page is read. The query matches just the payments of one job.
-          var page = stripe.v1().paymentIntents().search(search, options);
-          return new Page(page.getData().stream().map(Operation::of).toList(), false);
-        });
+    return Optional.of(after -> {
+      // Only the first page is read. The query matches just the payments of one job.
+      var page = stripe.v1().paymentIntents().search(search, options);
+      return new Page(page.getData().stream().map(Operation::of).toList(), false);
+    });
   }
 }

@@ -47,10 +47,9 @@ record RefundRequest(RefundCreateParams params) implements Request {
             .setPaymentIntent(params.getPaymentIntent())
             .setCharge(params.getCharge())
             .setLimit(PAGE_SIZE);
-    return Optional.of(
-        after -> {
-          var page = stripe.v1().refunds().list(list.setStartingAfter(after).build(), options);
-          return new Page(page.getData().stream().map(Operation::of).toList(), page.getHasMore());
-        });
+    return Optional.of(after -> {
+      var page = stripe.v1().refunds().list(list.setStartingAfter(after).build(), options);
+      return new Page(page.getData().stream().map(Operation::of).toList(), page.getHasMore());
+    });
   }
 }

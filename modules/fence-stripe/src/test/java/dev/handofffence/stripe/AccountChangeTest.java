@@ -169,17 +169,16 @@ class AccountChangeTest extends StripeFixture {
   /** All fakes have the same IDs, but two of Stripe's accounts have none in common. */
   private static OkHttpClient withOtherIds() {
     return new OkHttpClient.Builder()
-        .addInterceptor(
-            chain -> {
-              Response response = chain.proceed(chain.request());
-              String body =
-                  response
-                      .body()
-                      .string()
-                      .replace(FakeStripe.ACCOUNT, "acct_new")
-                      .replace("pi_1", "pi_new1");
-              return response.newBuilder().body(ResponseBody.create(body, null)).build();
-            })
+        .addInterceptor(chain -> {
+          Response response = chain.proceed(chain.request());
+          String body =
+              response
+                  .body()
+                  .string()
+                  .replace(FakeStripe.ACCOUNT, "acct_new")
+                  .replace("pi_1", "pi_new1");
+          return response.newBuilder().body(ResponseBody.create(body, null)).build();
+        })
         .build();
   }
 }

@@ -72,16 +72,15 @@ class LostRequestTest extends StripeFixture {
   private StripeAccount failing(String path, String fault, int times) {
     OkHttpClient http =
         new OkHttpClient.Builder()
-            .addInterceptor(
-                chain -> {
-                  if (!chain.request().url().encodedPath().endsWith(path)
-                      || requests.incrementAndGet() > times) {
-                    return chain.proceed(chain.request());
-                  } else if (fault.equals("timeout")) {
-                    testEnded.join();
-                  }
-                  throw fault.equals("refused") ? new ConnectException() : new SocketException();
-                })
+            .addInterceptor(chain -> {
+              if (!chain.request().url().encodedPath().endsWith(path)
+                  || requests.incrementAndGet() > times) {
+                return chain.proceed(chain.request());
+              } else if (fault.equals("timeout")) {
+                testEnded.join();
+              }
+              throw fault.equals("refused") ? new ConnectException() : new SocketException();
+            })
             .build();
     return account.httpClient(http).timeout(Duration.ofSeconds(3));
   }

@@ -80,12 +80,11 @@ class MissingDefinitionTest extends StripeFixture {
     String body = stripe.update("pi_1", "succeeded").body();
     WorkQueue routed =
         WorkQueue.builder(db)
-            .scopeCheck(
-                scope -> {
-                  if (scope.equals("unrouted")) {
-                    throw new FenceException(Problem.INVALID_REQUEST, "the scope has no store");
-                  }
-                })
+            .scopeCheck(scope -> {
+              if (scope.equals("unrouted")) {
+                throw new FenceException(Problem.INVALID_REQUEST, "the scope has no store");
+              }
+            })
             .build();
     webhook = StripeWebhook.of(routed, account, stripe.webhookSecret(), otherDefinitions(account));
 

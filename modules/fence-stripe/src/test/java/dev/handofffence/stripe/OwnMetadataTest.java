@@ -53,13 +53,12 @@ class OwnMetadataTest extends StripeFixture {
       assertThat(created)
           .filteredOn(each -> job.result().orElseThrow().equals(each.id()))
           .singleElement()
-          .satisfies(
-              each ->
-                  assertThat(each.params())
-                      .containsEntry("metadata[source]", "shop")
-                      .containsEntry("metadata[" + kind.scope + "]", tenant)
-                      .containsEntry(
-                          "metadata[" + kind.providerKey + "]", job.providerKey().toString()));
+          .satisfies(each ->
+              assertThat(each.params())
+                  .containsEntry("metadata[source]", "shop")
+                  .containsEntry("metadata[" + kind.scope + "]", tenant)
+                  .containsEntry(
+                      "metadata[" + kind.providerKey + "]", job.providerKey().toString()));
     }
   }
 
@@ -81,11 +80,8 @@ class OwnMetadataTest extends StripeFixture {
     worker.register(
         define(
             TAGGED,
-            account.refund(
-                id ->
-                    RefundCreateParams.builder()
-                        .setPaymentIntent(id)
-                        .setMetadata(EmptyParam.EMPTY))));
+            account.refund(id ->
+                RefundCreateParams.builder().setPaymentIntent(id).setMetadata(EmptyParam.EMPTY))));
     pay("pm_card_visa");
 
     attempt(TAGGED, "pi_1");

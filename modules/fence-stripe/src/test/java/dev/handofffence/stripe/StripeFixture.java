@@ -97,19 +97,18 @@ abstract class StripeFixture {
 
   private OkHttpClient watchingClient() {
     return new OkHttpClient.Builder()
-        .addInterceptor(
-            chain -> {
-              String path = chain.request().url().encodedPath();
-              if (chain.request().method().equals("GET")) {
-                lookups.add(path);
-                if (brokenPaths.contains(path)) {
-                  throw new IOException("unavailable");
-                }
-              }
-              Response response = chain.proceed(chain.request());
-              String body = rewrite.apply(response.body().string());
-              return response.newBuilder().body(ResponseBody.create(body, null)).build();
-            })
+        .addInterceptor(chain -> {
+          String path = chain.request().url().encodedPath();
+          if (chain.request().method().equals("GET")) {
+            lookups.add(path);
+            if (brokenPaths.contains(path)) {
+              throw new IOException("unavailable");
+            }
+          }
+          Response response = chain.proceed(chain.request());
+          String body = rewrite.apply(response.body().string());
+          return response.newBuilder().body(ResponseBody.create(body, null)).build();
+        })
         .build();
   }
 

@@ -57,20 +57,18 @@ class StripeHostTest extends StripeFixture {
     List<String> requests = new CopyOnWriteArrayList<>();
     try (var api = SelfSignedServer.start(directory, exchange -> answer(exchange, requests));
         ServerSocket proxy = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
-      inBackground(
-          () -> {
-            while (true) {
-              Socket client = proxy.accept();
-              inBackground(() -> tunnel(client, api.address()));
-            }
-          });
+      inBackground(() -> {
+        while (true) {
+          Socket client = proxy.accept();
+          inBackground(() -> tunnel(client, api.address()));
+        }
+      });
       OkHttpClient http =
           new OkHttpClient.Builder()
               .sslSocketFactory(api.tls().getSocketFactory(), api.trust())
               .proxy(new Proxy(Proxy.Type.HTTP, proxy.getLocalSocketAddress()))
-              .proxyAuthenticator(
-                  (route, challenge) ->
-                      challenge.request().newBuilder().header("Proxy-Authorization", LOGIN).build())
+              .proxyAuthenticator((route, challenge) ->
+                  challenge.request().newBuilder().header("Proxy-Authorization", LOGIN).build())
               .build();
       // Only the proxy knows the server's port.
       StripeAccount proxied =

@@ -54,11 +54,10 @@ class StripeReconcilerTest extends StripeFixture {
     var internals = (DefaultStripeAccount) account;
     var payments = internals.transport().client().v1().paymentIntents();
     for (int i = 0; i < Request.PAGE_SIZE; i++) {
-      SendCheck.exempt(
-          () ->
-              payments.create(
-                  params("pm_card_visa").setCustomer("cus_1").setConfirm(true).build(),
-                  internals.options().build()));
+      SendCheck.exempt(() ->
+          payments.create(
+              params("pm_card_visa").setCustomer("cus_1").setConfirm(true).build(),
+              internals.options().build()));
     }
     queue.cancel(CHARGE, KEY);
     waitHours(1);

@@ -105,7 +105,11 @@ class StripeSandboxCheck {
         List.of(
             define(CHARGE, account.payment(this::params)),
             define(
-                DEBIT, account.payment(id -> params(id).addAllowedPaymentMethodType(PaymentIntentCreateParams.AllowedPaymentMethodType.US_BANK_ACCOUNT))),
+                DEBIT,
+                account.payment(id ->
+                    params(id)
+                        .addAllowedPaymentMethodType(
+                            PaymentIntentCreateParams.AllowedPaymentMethodType.US_BANK_ACCOUNT))),
             define(REFUND, account.refund(id -> RefundCreateParams.builder().setPaymentIntent(id))),
             define(HOLD, account.hold(this::params)),
             define(CAPTURE, account.capture(id -> id)),
@@ -252,7 +256,8 @@ class StripeSandboxCheck {
         SetupIntentCreateParams.builder()
             .setCustomer(customer)
             .setPaymentMethod("pm_usBankAccount_dispute")
-            .addAllowedPaymentMethodType(SetupIntentCreateParams.AllowedPaymentMethodType.US_BANK_ACCOUNT)
+            .addAllowedPaymentMethodType(
+                SetupIntentCreateParams.AllowedPaymentMethodType.US_BANK_ACCOUNT)
             .putExtraParam("mandate_data", Map.of("customer_acceptance", Map.of("type", "offline")))
             .setConfirm(true);
     return stripe.setupIntents().create(mandate.build()).getPaymentMethod();

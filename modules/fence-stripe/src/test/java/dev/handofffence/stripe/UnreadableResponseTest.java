@@ -63,11 +63,10 @@ class UnreadableResponseTest extends StripeFixture {
     List<WorkError> errors = operator.errors(operator.list(WorkFilter.byKey(KEY), 1).get(0));
     assertThat(errors)
         .isNotEmpty()
-        .allSatisfy(
-            error ->
-                assertThat(error.message() + error.stackTrace())
-                    .doesNotContain("hush")
-                    .contains("Cannot read a response with the status HTTP"));
+        .allSatisfy(error ->
+            assertThat(error.message() + error.stackTrace())
+                .doesNotContain("hush")
+                .contains("Cannot read a response with the status HTTP"));
     return errors;
   }
 }

@@ -28,18 +28,17 @@ final class ExclusiveGauge {
     withTargets(registry).forEach(each -> before.put(each, each.getMeters()));
     Gauge gauge = builder.register(registry);
     String name = gauge.getId().getName();
-    before.forEach(
-        (each, meters) -> {
-          long existing = count(meters, name);
-          if (existing > 0 && count(each.getMeters(), name) == existing) {
-            // The gauge is not removed, because that would also remove the first one.
-            throw new IllegalStateException(
-                "Another WorkMetrics already publishes "
-                    + name
-                    + " with the same tags, so one would hide the other. Use one WorkMetrics for"
-                    + " each store, on a registry with its own common tag 'store'.");
-          }
-        });
+    before.forEach((each, meters) -> {
+      long existing = count(meters, name);
+      if (existing > 0 && count(each.getMeters(), name) == existing) {
+        // The gauge is not removed, because that would also remove the first one.
+        throw new IllegalStateException(
+            "Another WorkMetrics already publishes "
+                + name
+                + " with the same tags, so one would hide the other. Use one WorkMetrics for"
+                + " each store, on a registry with its own common tag 'store'.");
+      }
+    });
     return gauge;
   }
 

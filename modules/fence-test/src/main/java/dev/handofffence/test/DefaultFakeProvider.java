@@ -275,10 +275,9 @@ final class DefaultFakeProvider<R extends @Nullable Object> implements FakeProvi
 
   @Override
   public void dropResponse(Exception failure) {
-    duringNextCall(
-        () -> {
-          throw SneakyThrow.thrown(failure);
-        });
+    duringNextCall(() -> {
+      throw SneakyThrow.thrown(failure);
+    });
   }
 
   @Override

@@ -193,12 +193,11 @@ final class DefaultProviderProxy implements ProviderProxy {
   @Override
   public void delayResponse(Duration delay) {
     requireNotNegative(delay);
-    planned.add(
-        response ->
-            client -> {
-              Thread.sleep(delay.toMillis());
-              response.sendTo(client);
-            });
+    planned.add(response ->
+        client -> {
+          Thread.sleep(delay.toMillis());
+          response.sendTo(client);
+        });
   }
 
   private static void requireNotNegative(Duration delay) {

@@ -13,7 +13,8 @@ final class MissingServer {
       No PostgreSQL server is available for the tests. Add one of these with scope test:
         %s:16.15.0
         org.testcontainers:testcontainers-postgresql:2.0.5, which needs Docker
-      Or set FENCE_TEST_JDBC_URL to a URL that logs in as a superuser: jdbc:postgresql://HOST:5432/postgres?user=...&password=..."""
+      Or set FENCE_TEST_JDBC_URL to a URL that logs in as a superuser: jdbc:postgresql://HOST:5432/postgres?user=...&password=...\
+      """
           .formatted(PackagedBinaries.artifact());
 
   static final String CONTAINER =

@@ -25,32 +25,30 @@ record RecordingFence(HandoffFence fence, RecordedAttempt attempt) implements Ha
   @Override
   public <X extends Exception> OperationResult<HandoffResult> execute(
       Configuration transaction, HandoffCallback<X> callback, CancellationToken token) throws X {
-    return this.<X>runAndRecord(
-        () ->
-            fence.execute(
-                transaction,
-                (HandoffCallback<X>)
-                    (callbackTx, callbackToken) ->
-                        attempt.callback(
-                            callbackTx.dsl(),
-                            tx -> callback.authorizeAndRecord(tx.configuration(), callbackToken)),
-                token));
+    return this.<X>runAndRecord(() ->
+        fence.execute(
+            transaction,
+            (HandoffCallback<X>)
+                (callbackTx, callbackToken) ->
+                    attempt.callback(
+                        callbackTx.dsl(),
+                        tx -> callback.authorizeAndRecord(tx.configuration(), callbackToken)),
+            token));
   }
 
   @Override
   public <X extends Exception> OperationResult<HandoffResult> execute(
       Connection transaction, ConnectionHandoffCallback<X> callback, CancellationToken token)
       throws X {
-    return this.<X>runAndRecord(
-        () ->
-            fence.execute(
-                transaction,
-                (ConnectionHandoffCallback<X>)
-                    (callbackTx, callbackToken) ->
-                        attempt.callback(
-                            DSL.using(callbackTx, SQLDialect.POSTGRES),
-                            tx -> callback.authorizeAndRecord(callbackTx, callbackToken)),
-                token));
+    return this.<X>runAndRecord(() ->
+        fence.execute(
+            transaction,
+            (ConnectionHandoffCallback<X>)
+                (callbackTx, callbackToken) ->
+                    attempt.callback(
+                        DSL.using(callbackTx, SQLDialect.POSTGRES),
+                        tx -> callback.authorizeAndRecord(callbackTx, callbackToken)),
+            token));
   }
 
   private <X extends Exception> OperationResult<HandoffResult> runAndRecord(FenceCall<X> call)

@@ -78,10 +78,8 @@ class BatchJobsTest {
     assertThat(fileSizes).containsExactlyInAnyOrder(100, 100, 50);
     assertThat(bank.effects()).hasSize(250).doesNotHaveDuplicates();
     assertThat(worker.enqueued(PAYOUT))
-        .allSatisfy(
-            job ->
-                assertThat(job.reference())
-                    .contains(bank.effectsOf(job.providerKey()).get(0).id()));
+        .allSatisfy(job ->
+            assertThat(job.reference()).contains(bank.effectsOf(job.providerKey()).get(0).id()));
   }
 
   @Test
@@ -96,14 +94,13 @@ class BatchJobsTest {
   @Test
   void advance_sendsTheJobsOfACutOffTogether_andAlsoTheirRetries() {
     worker.register(
-        payout(
-            jobs -> {
-              if (fileSizes.isEmpty()) {
-                fileSizes.add(jobs.size());
-                return job -> WorkExit.retryBeforeEffect("bank_closed");
-              }
-              return byKey(jobs);
-            }));
+        payout(jobs -> {
+          if (fileSizes.isEmpty()) {
+            fileSizes.add(jobs.size());
+            return job -> WorkExit.retryBeforeEffect("bank_closed");
+          }
+          return byKey(jobs);
+        }));
     enqueue(20, Duration.ofHours(5));
 
     worker.advance(Duration.ofHours(6));
@@ -180,11 +177,10 @@ class BatchJobsTest {
     void answersFoundByPosition_areMixedUp() {
       assertFinds(
           Mistake.MIXED_UP,
-          payout(
-              jobs -> {
-                List<Line> lines = List.copyOf(upload(jobs).values());
-                return job -> lines.get(List.copyOf(jobs).indexOf(job)).outcome();
-              }));
+          payout(jobs -> {
+            List<Line> lines = List.copyOf(upload(jobs).values());
+            return job -> lines.get(List.copyOf(jobs).indexOf(job)).outcome();
+          }));
     }
 
     @Test
@@ -193,12 +189,10 @@ class BatchJobsTest {
 
       assertFinds(
           Mistake.MIXED_UP,
-          payout(
-              jobs -> {
-                var lines = upload(jobs).values().iterator();
-                return job ->
-                    lines.next().isPaid() ? Outcome.applied(null) : Outcome.rejected("no");
-              }));
+          payout(jobs -> {
+            var lines = upload(jobs).values().iterator();
+            return job -> lines.next().isPaid() ? Outcome.applied(null) : Outcome.rejected("no");
+          }));
     }
 
     @Test
@@ -217,32 +211,30 @@ class BatchJobsTest {
     void missingAnswerTakenForADecline_isFound() {
       assertFinds(
           Mistake.UNREPORTED_EFFECT,
-          payout(
-              jobs -> {
-                Map<UUID, Line> lines = upload(jobs);
-                return job ->
-                    lines.containsKey(job.providerKey())
-                        ? lines.get(job.providerKey()).outcome()
-                        : Outcome.rejected("not_listed");
-              }));
+          payout(jobs -> {
+            Map<UUID, Line> lines = upload(jobs);
+            return job ->
+                lines.containsKey(job.providerKey())
+                    ? lines.get(job.providerKey()).outcome()
+                    : Outcome.rejected("not_listed");
+          }));
     }
 
     @Test
     void retryThatOnlyALargeFileGets_isFound() {
       assertFinds(
           Mistake.SENT_TWICE,
-          payout(
-              jobs -> {
-                try {
-                  return accepting(jobs);
-                } catch (IllegalStateException e) {
-                  if (jobs.size() == 1) {
-                    throw e;
-                  }
-                  jobs.forEach(job -> upload(Set.of(job))); // to isolate a bad line
-                  return job -> Outcome.accepted(DAYS);
-                }
-              }));
+          payout(jobs -> {
+            try {
+              return accepting(jobs);
+            } catch (IllegalStateException e) {
+              if (jobs.size() == 1) {
+                throw e;
+              }
+              jobs.forEach(job -> upload(Set.of(job))); // to isolate a bad line
+              return job -> Outcome.accepted(DAYS);
+            }
+          }));
     }
 
     @Test
@@ -251,13 +243,12 @@ class BatchJobsTest {
 
       assertFinds(
           Mistake.FOREIGN_KEY,
-          payout(
-              jobs -> {
-                jobs.forEach(job -> lines.add(job.providerKey()));
-                bank.callAll(lines);
-                lines.clear();
-                return job -> Outcome.accepted(DAYS);
-              }));
+          payout(jobs -> {
+            jobs.forEach(job -> lines.add(job.providerKey()));
+            bank.callAll(lines);
+            lines.clear();
+            return job -> Outcome.accepted(DAYS);
+          }));
     }
 
     @Test
@@ -272,15 +263,14 @@ class BatchJobsTest {
           Mistake.FALSELY_ACCEPTED,
           WorkDefinition.of(PAYOUT)
               .alwaysAuthorized()
-              .send(
-                  job -> {
-                    try {
-                      bank.call(job.providerKey());
-                    } catch (IllegalStateException e) {
-                      // hopes that tomorrow's report will tell
-                    }
-                    return Outcome.accepted(DAYS);
-                  })
+              .send(job -> {
+                try {
+                  bank.call(job.providerKey());
+                } catch (IllegalStateException e) {
+                  // hopes that tomorrow's report will tell
+                }
+                return Outcome.accepted(DAYS);
+              })
               .reconcile(LookupDelay.unbounded(), (job, cancellation) -> find(job.providerKey())));
     }
 
@@ -329,11 +319,10 @@ class BatchJobsTest {
       assertReports(
           Mistake.MIXED_UP,
           () ->
-              verify(
-                  jobs -> {
-                    List<String> lines = post(jobs);
-                    return job -> outcome(lines.get(List.copyOf(jobs).indexOf(job)));
-                  }));
+              verify(jobs -> {
+                List<String> lines = post(jobs);
+                return job -> outcome(lines.get(List.copyOf(jobs).indexOf(job)));
+              }));
     }
 
     @Test
@@ -341,14 +330,13 @@ class BatchJobsTest {
       assertReports(
           Mistake.CLIENT_REPEATED,
           () ->
-              verify(
-                  jobs -> {
-                    try {
-                      return byKey(jobs);
-                    } catch (IOException e) {
-                      return jobs.size() > 1 ? byKey(jobs) : job -> null;
-                    }
-                  }));
+              verify(jobs -> {
+                try {
+                  return byKey(jobs);
+                } catch (IOException e) {
+                  return jobs.size() > 1 ? byKey(jobs) : job -> null;
+                }
+              }));
     }
 
     private Function<Work<Long, String>, WorkExit<String>> byKey(Set<Work<Long, String>> jobs)

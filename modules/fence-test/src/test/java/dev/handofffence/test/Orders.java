@@ -10,13 +10,12 @@ record Orders(DSLContext db, WorkQueue queue) {
 
   UUID create(int customer, long cents) {
     UUID id = UUID.randomUUID();
-    db.transaction(
-        tx -> {
-          queue
-              .in(tx)
-              .enqueue(ChargeCard.CONTRACT.request("order-" + id, new Charge(id, customer, cents)));
-          tx.dsl().execute("insert into orders values (?)", id);
-        });
+    db.transaction(tx -> {
+      queue
+          .in(tx)
+          .enqueue(ChargeCard.CONTRACT.request("order-" + id, new Charge(id, customer, cents)));
+      tx.dsl().execute("insert into orders values (?)", id);
+    });
     return id;
   }
 }

@@ -34,12 +34,11 @@ final class RestrictedRolesTest {
   @Test
   void enqueuedJob_isVisibleBeforeCommit(TestWorker worker, WorkQueue queue, DSLContext db) {
     queue.enqueueAndCommit(ChargeCard.CONTRACT.request("order-1", charge));
-    db.transaction(
-        tx -> {
-          queue.in(tx).enqueue(ChargeCard.CONTRACT.request("order-2", charge));
-          assertThat(worker.enqueued(tx, ChargeCard.CONTRACT))
-              .extracting(Work::key)
-              .containsExactly("order-1", "order-2");
-        });
+    db.transaction(tx -> {
+      queue.in(tx).enqueue(ChargeCard.CONTRACT.request("order-2", charge));
+      assertThat(worker.enqueued(tx, ChargeCard.CONTRACT))
+          .extracting(Work::key)
+          .containsExactly("order-1", "order-2");
+    });
   }
 }

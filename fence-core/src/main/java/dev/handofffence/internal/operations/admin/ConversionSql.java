@@ -63,29 +63,29 @@ final class ConversionSql {
   private static final Statement HAS_FORMER_COLUMN =
       textQuery(
           """
-      SELECT 1::text FROM pg_catalog.pg_attribute a
-        JOIN pg_catalog.pg_class c ON c.oid = a.attrelid
-        JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
-      WHERE (n.nspname, c.relname, a.attname) = ('durable', 'permit', 'settled_at')
-      """);
+          SELECT 1::text FROM pg_catalog.pg_attribute a
+            JOIN pg_catalog.pg_class c ON c.oid = a.attrelid
+            JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+          WHERE (n.nspname, c.relname, a.attname) = ('durable', 'permit', 'settled_at')
+          """);
 
   /** Identifies format 0 also where Liquibase keeps the history. */
   private static final Statement HAS_FORMER_FUNCTIONS =
       textQuery(
           """
-      SELECT 1::text FROM pg_catalog.pg_proc WHERE pronamespace = 'durable'::regnamespace
-      HAVING encode(sha256(convert_to(string_agg(proname || prosrc, '' ORDER BY proname), 'UTF8')), 'hex')
-        LIKE 'c8e1efe55a3baa4bbefdf06e%'
-      """);
+          SELECT 1::text FROM pg_catalog.pg_proc WHERE pronamespace = 'durable'::regnamespace
+          HAVING encode(sha256(convert_to(string_agg(proname || prosrc, '' ORDER BY proname), 'UTF8')), 'hex')
+            LIKE 'c8e1efe55a3baa4bbefdf06e%'
+          """);
 
   private static final Statement LOCK =
       textQuery(
           """
-      SELECT durable.begin_migration(ARRAY(
-        SELECT oid::regclass FROM pg_catalog.pg_class
-        WHERE relnamespace = 'durable'::regnamespace AND relkind = 'r'
-          AND relname NOT IN ('citus_anchor', 'durable_schema_history')))::text
-      """);
+          SELECT durable.begin_migration(ARRAY(
+            SELECT oid::regclass FROM pg_catalog.pg_class
+            WHERE relnamespace = 'durable'::regnamespace AND relkind = 'r'
+              AND relname NOT IN ('citus_anchor', 'durable_schema_history')))::text
+          """);
 
   private static final Statement LIVE_WORKERS =
       textQuery("SELECT DISTINCT display_name FROM durable.live_worker");

@@ -111,11 +111,10 @@ final class Retention {
       if (!cursors.containsKey(policy)) {
         policy.contracts().keySet().stream()
             .filter(name -> !contracts.contains(name))
-            .forEach(
-                name ->
-                    LOG.warn(
-                        "The retention policy names the unknown contract {}, so no contract without a policy of its own is purged earlier than that one",
-                        name));
+            .forEach(name ->
+                LOG.warn(
+                    "The retention policy names the unknown contract {}, so no contract without a policy of its own is purged earlier than that one",
+                    name));
       }
       Cursor cursor =
           Objects.requireNonNullElse(cursors.remove(policy), Cursor.startOf(Phase.WORKERS));

@@ -155,10 +155,9 @@ final class ConflictSql {
         row.get(OUTCOME.SOURCE),
         Optional.ofNullable(row.get(OUTCOME.REFERENCE)),
         Optional.ofNullable(row.get(OUTCOME.RESULT))
-            .map(
-                bytes ->
-                    cipher.display(
-                        Place.ofResult(ScopeKey.of(job.scope()), job.contract(), job.providerKey()),
-                        bytes)));
+            .map(bytes ->
+                cipher.display(
+                    Place.ofResult(ScopeKey.of(job.scope()), job.contract(), job.providerKey()),
+                    bytes)));
   }
 }

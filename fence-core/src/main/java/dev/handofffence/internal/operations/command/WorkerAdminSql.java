@@ -70,7 +70,8 @@ final class WorkerAdminSql {
           (select l.classid::bigint << 32 | l.objid::bigint as lock_key, l.pid
            from pg_catalog.pg_locks l join pg_catalog.pg_database d on d.oid = l.database
            where l.locktype = 'advisory' and l.objsubid = 1 and l.mode = 'ShareLock' and l.granted
-             and l.pid is not null and d.datname = pg_catalog.current_database()) as locks""");
+             and l.pid is not null and d.datname = pg_catalog.current_database()) as locks\
+          """);
 
   static final Statement SESSIONS =
       Statement.ofRows(select(LOCK_KEY, PID).from(LOCKS).orderBy(PID));

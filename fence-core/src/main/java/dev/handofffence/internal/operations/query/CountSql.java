@@ -78,18 +78,17 @@ public final class CountSql {
    */
   public static List<WorkCount> jobs(Stream<Row> rows, Table<?> source) {
     return rows.filter(row -> row.get(sameColumn(source, COUNT_JOBS.JOBS)) != null)
-        .<WorkCount>map(
-            row ->
-                new Views.WorkCount(
-                    row.get(sameColumn(source, COUNT_JOBS.CONTRACT_NAME)),
-                    Enums.of(DisplayStatus.class, row.get(sameColumn(source, COUNT_JOBS.STATUS))),
-                    Optional.ofNullable(row.get(sameColumn(source, COUNT_JOBS.CODE))),
-                    Enums.of(Effect.class, row.get(sameColumn(source, COUNT_JOBS.EFFECT))),
-                    row.get(sameColumn(source, COUNT_JOBS.JOBS)),
-                    row.get(sameColumn(source, COUNT_JOBS.AGE)),
-                    row.get(sameColumn(source, COUNT_JOBS.UNPAUSED_AGE)),
-                    row.get(sameColumn(source, COUNT_JOBS.FAILING_FOR)),
-                    row.get(sameColumn(source, COUNT_JOBS.NEEDS_ATTENTION))))
+        .<WorkCount>map(row ->
+            new Views.WorkCount(
+                row.get(sameColumn(source, COUNT_JOBS.CONTRACT_NAME)),
+                Enums.of(DisplayStatus.class, row.get(sameColumn(source, COUNT_JOBS.STATUS))),
+                Optional.ofNullable(row.get(sameColumn(source, COUNT_JOBS.CODE))),
+                Enums.of(Effect.class, row.get(sameColumn(source, COUNT_JOBS.EFFECT))),
+                row.get(sameColumn(source, COUNT_JOBS.JOBS)),
+                row.get(sameColumn(source, COUNT_JOBS.AGE)),
+                row.get(sameColumn(source, COUNT_JOBS.UNPAUSED_AGE)),
+                row.get(sameColumn(source, COUNT_JOBS.FAILING_FOR)),
+                row.get(sameColumn(source, COUNT_JOBS.NEEDS_ATTENTION))))
         .sorted(Comparator.comparingLong(WorkCount::count).reversed())
         .toList();
   }
@@ -97,13 +96,12 @@ public final class CountSql {
   /** Like {@link #jobs}, for the rows that count failing calls. */
   public static List<FailingCall.Count> calls(Stream<Row> rows, Table<?> source) {
     return rows.filter(row -> row.get(sameColumn(source, COUNT_FAILING_CALLS.CALLS)) != null)
-        .<FailingCall.Count>map(
-            row ->
-                new Views.FailingCall.Count(
-                    row.get(sameColumn(source, COUNT_FAILING_CALLS.CONTRACT_NAME)),
-                    Enums.of(
-                        ErrorSource.class, row.get(sameColumn(source, COUNT_FAILING_CALLS.SOURCE))),
-                    row.get(sameColumn(source, COUNT_FAILING_CALLS.CALLS))))
+        .<FailingCall.Count>map(row ->
+            new Views.FailingCall.Count(
+                row.get(sameColumn(source, COUNT_FAILING_CALLS.CONTRACT_NAME)),
+                Enums.of(
+                    ErrorSource.class, row.get(sameColumn(source, COUNT_FAILING_CALLS.SOURCE))),
+                row.get(sameColumn(source, COUNT_FAILING_CALLS.CALLS))))
         .sorted(Comparator.comparingLong(FailingCall.Count::count).reversed())
         .toList();
   }

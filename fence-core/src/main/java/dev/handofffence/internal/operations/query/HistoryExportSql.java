@@ -105,13 +105,12 @@ final class HistoryExportSql {
     }
     Optional<AuditEntry.Job> job =
         Optional.ofNullable(row.get(WORK.WORK_ID))
-            .map(
-                id ->
-                    new Views.AuditEntry.Job(
-                        id,
-                        row.get(WORK.CONTRACT_NAME),
-                        row.get(WORK.IDEMPOTENCY_KEY),
-                        row.get(WORK.PROVIDER_KEY)));
+            .map(id ->
+                new Views.AuditEntry.Job(
+                    id,
+                    row.get(WORK.CONTRACT_NAME),
+                    row.get(WORK.IDEMPOTENCY_KEY),
+                    row.get(WORK.PROVIDER_KEY)));
     return Optional.of(
         new Views.AuditEntry(
             row.get(TIME),

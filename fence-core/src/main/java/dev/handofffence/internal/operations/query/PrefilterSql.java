@@ -200,15 +200,14 @@ final class PrefilterSql {
       }
     }
     return batch.stream()
-        .filter(
-            job -> {
-              UUID end = endOfScan.get(job.scopeKey());
-              // The scan may have ended among the rows of the last job.
-              boolean isUnscanned = end != null && Listing.ID_ORDER.compare(job.workId(), end) <= 0;
-              return isUnscanned
-                  || ((!hasPeriod(filter) || inPeriod.contains(job.workId()))
-                      && (filter.code().isEmpty() || withCode.contains(job.workId())));
-            })
+        .filter(job -> {
+          UUID end = endOfScan.get(job.scopeKey());
+          // The scan may have ended among the rows of the last job.
+          boolean isUnscanned = end != null && Listing.ID_ORDER.compare(job.workId(), end) <= 0;
+          return isUnscanned
+              || ((!hasPeriod(filter) || inPeriod.contains(job.workId()))
+                  && (filter.code().isEmpty() || withCode.contains(job.workId())));
+        })
         .toList();
   }
 

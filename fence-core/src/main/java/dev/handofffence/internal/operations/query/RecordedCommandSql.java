@@ -87,13 +87,12 @@ public final class RecordedCommandSql {
 
   private static List<RecordedCommand> oldestFirst(List<Row> rows) {
     return rows.stream()
-        .<RecordedCommand>map(
-            row ->
-                new Views.RecordedCommand(
-                    row.get(OPERATOR_COMMAND.KIND),
-                    row.get(OPERATOR_COMMAND.PERFORMED_AT),
-                    Optional.ofNullable(row.get(OPERATOR_COMMAND.WORK_ID)),
-                    row.get(OPERATOR_COMMAND.ARGUMENTS)))
+        .<RecordedCommand>map(row ->
+            new Views.RecordedCommand(
+                row.get(OPERATOR_COMMAND.KIND),
+                row.get(OPERATOR_COMMAND.PERFORMED_AT),
+                Optional.ofNullable(row.get(OPERATOR_COMMAND.WORK_ID)),
+                row.get(OPERATOR_COMMAND.ARGUMENTS)))
         .sorted(Comparator.comparing(RecordedCommand::recordedAt))
         .toList();
   }

@@ -165,14 +165,13 @@ final class Findings {
       long lines, List<SettlementLine> withoutJob, Optional<Recording> recording) {
     withoutJob.forEach(line -> addToTotals(line, /* hasJob= */ false));
     List<SettlementResult.Total> totals = new ArrayList<>();
-    sumsByCurrency.forEach(
-        (currency, sums) ->
-            totals.add(
-                new Views.SettlementResult.Total(
-                    Amount.of(sums.applied, currency),
-                    Amount.of(sums.pending, currency),
-                    Amount.of(sums.reversed, currency),
-                    Amount.of(sums.withoutJob, currency))));
+    sumsByCurrency.forEach((currency, sums) ->
+        totals.add(
+            new Views.SettlementResult.Total(
+                Amount.of(sums.applied, currency),
+                Amount.of(sums.pending, currency),
+                Amount.of(sums.reversed, currency),
+                Amount.of(sums.withoutJob, currency))));
     return new Views.SettlementResult(
         lines,
         resolved,

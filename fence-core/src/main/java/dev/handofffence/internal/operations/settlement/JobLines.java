@@ -61,21 +61,19 @@ record JobLines(
     }
     List<SettlementLine> undecided =
         lines.stream()
-            .filter(
-                line ->
-                    line.isOpposite()
-                        || (line.isReversed() && differing.contains(line))
-                        || mayReturnAPart(line, job, expected, lines, notes))
+            .filter(line ->
+                line.isOpposite()
+                    || (line.isReversed() && differing.contains(line))
+                    || mayReturnAPart(line, job, expected, lines, notes))
             .toList();
     List<Fact> outcomes =
         lines.stream()
             // An accepted request takes the first operation, which should be the payment.
             .sorted(Comparator.comparing(line -> mayBeAFee(line, job, expected)))
-            .flatMap(
-                line ->
-                    mayBeAFee(line, job, expected)
-                        ? disputed(line, "may_be_a_fee").stream()
-                        : Stream.of(undecided.contains(line) ? returnNote(line) : fact(line)))
+            .flatMap(line ->
+                mayBeAFee(line, job, expected)
+                    ? disputed(line, "may_be_a_fee").stream()
+                    : Stream.of(undecided.contains(line) ? returnNote(line) : fact(line)))
             .toList();
     List<Fact> facts = new ArrayList<>(OperationLimit.admitted(job, outcomes));
     boolean exceedsLimit = facts.size() < outcomes.size();
@@ -122,10 +120,9 @@ record JobLines(
     return (expected == null && paid.isEmpty() && !hasReversal(job, line.reference()))
         || paid.stream().anyMatch(amount -> differs(line.amount(), amount))
         || Stream.concat(job.facts().outcomes().stream(), notes.stream())
-            .anyMatch(
-                fact ->
-                    isNote(fact, Mismatch.AMOUNT.about(line.reference()))
-                        || isNote(fact, Mismatch.LISTED_TWICE.about(line.reference())));
+            .anyMatch(fact ->
+                isNote(fact, Mismatch.AMOUNT.about(line.reference()))
+                    || isNote(fact, Mismatch.LISTED_TWICE.about(line.reference())));
   }
 
   private static boolean hasReversal(Job job, String reference) {
@@ -166,11 +163,10 @@ record JobLines(
     }
     Set<List<Object>> seen = new HashSet<>();
     return lines.stream()
-        .filter(
-            line ->
-                line.lineId().isEmpty()
-                    || seen.add(
-                        List.of(line.lineId(), line.reference(), fact(line).kind(), line.amount())))
+        .filter(line ->
+            line.lineId().isEmpty()
+                || seen.add(
+                    List.of(line.lineId(), line.reference(), fact(line).kind(), line.amount())))
         .toList();
   }
 

@@ -89,11 +89,10 @@ public final class HistoryChecker {
     linkResultsWithSameKey();
     linkPredecessors();
     return jobs.entrySet().stream()
-        .map(
-            work ->
-                new WorkHistory(
-                    work.getKey(),
-                    Stream.concat(work.getValue().stream(), storeFacts.stream()).toList()))
+        .map(work ->
+            new WorkHistory(
+                work.getKey(),
+                Stream.concat(work.getValue().stream(), storeFacts.stream()).toList()))
         .flatMap(HistoryChecker::violations)
         .toList();
   }
@@ -110,13 +109,12 @@ public final class HistoryChecker {
         .flatMap(fact -> fact instanceof Enqueued enqueued ? Stream.of(enqueued) : Stream.empty())
         .sorted(Comparator.comparing(Enqueued::at))
         .toList()
-        .forEach(
-            enqueued -> {
-              Enqueued earlier = first.putIfAbsent(enqueued.key(), enqueued);
-              if (earlier != null && !earlier.work().equals(enqueued.work())) {
-                add(enqueued.work(), earlier);
-              }
-            });
+        .forEach(enqueued -> {
+          Enqueued earlier = first.putIfAbsent(enqueued.key(), enqueued);
+          if (earlier != null && !earlier.work().equals(enqueued.work())) {
+            add(enqueued.work(), earlier);
+          }
+        });
   }
 
   /** Tells each job when the jobs ended that precede it in their ordering key. */
@@ -145,12 +143,11 @@ public final class HistoryChecker {
   static Stream<Violation> violations(WorkHistory work) {
     return Arrays.stream(Rule.values())
         .filter(rule -> !rule.violations(work).isEmpty())
-        .map(
-            rule ->
-                new Violation(
-                    rule,
-                    work.id(),
-                    rule.violations(work).stream().map(Fact::toString).toList(),
-                    work.timeline()));
+        .map(rule ->
+            new Violation(
+                rule,
+                work.id(),
+                rule.violations(work).stream().map(Fact::toString).toList(),
+                work.timeline()));
   }
 }

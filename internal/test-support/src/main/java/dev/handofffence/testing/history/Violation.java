@@ -18,10 +18,11 @@ public record Violation(Rule rule, UUID work, List<String> facts, List<String> h
   @Override
   public String toString() {
     return """
-        Job %s violates %s, "%s"
-          by %s
-          History:
-            %s"""
+    Job %s violates %s, "%s"
+      by %s
+      History:
+        %s\
+    """
         .formatted(
             work,
             rule,

@@ -205,10 +205,8 @@ record WorkHistory(UUID id, List<Fact> facts) {
         evidence.generation() > 0
             && all(Permit.class)
                 .filter(next -> next.worker() != null) // the permit of a loss is no claim
-                .anyMatch(
-                    next ->
-                        next.generation() > evidence.generation()
-                            && next.at().isBefore(evidence.at()));
+                .anyMatch(next ->
+                    next.generation() > evidence.generation() && next.at().isBefore(evidence.at()));
     return all(Finished.class).anyMatch(finished -> finished.at().isBefore(evidence.at()))
         || (!isRepeatable()
             && (wasClaimedAgain || all(Effect.class).filter(Effect::responseSent).count() > 1));
@@ -223,11 +221,10 @@ record WorkHistory(UUID id, List<Fact> facts) {
                 all(Fact.HandoffRecord.class),
                 all(Permit.class)
                     .filter(permit -> permit.worker() != null)
-                    .filter(
-                        permit ->
-                            needsNoHandoff(permit.generation())
-                                || permit.is("unknown")
-                                || permit.is("applied")),
+                    .filter(permit ->
+                        needsNoHandoff(permit.generation())
+                            || permit.is("unknown")
+                            || permit.is("applied")),
                 events("late_outcome"),
                 all(Fact.Failover.class))
             .flatMap(causes -> causes)
@@ -266,11 +263,10 @@ record WorkHistory(UUID id, List<Fact> facts) {
   boolean isInReplayPeriod(Instant time) {
     return all(Fact.Failover.class)
         .filter(failover -> failover.at().isBefore(time))
-        .anyMatch(
-            failover ->
-                failover.acknowledgedAt() == null
-                    || time.isBefore(failover.acknowledgedAt())
-                    || time.isBefore(failover.at().plus(Duration.ofHours(1))));
+        .anyMatch(failover ->
+            failover.acknowledgedAt() == null
+                || time.isBefore(failover.acknowledgedAt())
+                || time.isBefore(failover.at().plus(Duration.ofHours(1))));
   }
 
   /**
@@ -293,13 +289,12 @@ record WorkHistory(UUID id, List<Fact> facts) {
     return Stream.concat(
             all(Declared.class).filter(declared -> declared.generation() == generation),
             all(Work.class)
-                .map(
-                    row ->
-                        new Declared(
-                            row.at(),
-                            generation,
-                            row.contract().safety(),
-                            row.contract().idempotencyWindow())))
+                .map(row ->
+                    new Declared(
+                        row.at(),
+                        generation,
+                        row.contract().safety(),
+                        row.contract().idempotencyWindow())))
         .limit(1);
   }
 
@@ -339,11 +334,10 @@ record WorkHistory(UUID id, List<Fact> facts) {
   /** Returns whether both claims declared the same safety, and that safety allows repeats. */
   boolean isRepeatable(ConsecutiveClaims pair) {
     return declared(pair.first().generation())
-        .allMatch(
-            first ->
-                first.isRepeatable()
-                    && declared(pair.next().generation())
-                        .allMatch(next -> next.safety().equals(first.safety())));
+        .allMatch(first ->
+            first.isRepeatable()
+                && declared(pair.next().generation())
+                    .allMatch(next -> next.safety().equals(first.safety())));
   }
 
   /**
@@ -378,11 +372,10 @@ record WorkHistory(UUID id, List<Fact> facts) {
   private boolean reliesOn(Answer answer, Fact.Request first, Fact.Request next) {
     boolean isProtected =
         declared(first.generation())
-            .anyMatch(
-                each ->
-                    each.isRepeatable()
-                        && (each.window() == null
-                            || next.at().isBefore(first.at().plus(each.window()))));
+            .anyMatch(each ->
+                each.isRepeatable()
+                    && (each.window() == null
+                        || next.at().isBefore(first.at().plus(each.window()))));
     return !first.isAnswered()
         && !isProtected
         && strongestAnswer(first.at(), next.at()).equals(Optional.of(answer));
@@ -415,15 +408,12 @@ record WorkHistory(UUID id, List<Fact> facts) {
     Stream<Instant> windowEnds =
         permits("unknown")
             .filter(first -> first.generation() < repeat.generation())
-            .flatMap(
-                first ->
-                    Stream.concat(declared(first.generation()), declared(repeat.generation()))
-                        .flatMap(declared -> Stream.ofNullable(declared.window()))
-                        .map(first.at()::plus));
-    return windowEnds.anyMatch(
-        end ->
-            contract()
-                .anyMatch(contract -> !end.isAfter(repeat.at().plus(contract.attemptTimeout()))));
+            .flatMap(first ->
+                Stream.concat(declared(first.generation()), declared(repeat.generation()))
+                    .flatMap(declared -> Stream.ofNullable(declared.window()))
+                    .map(first.at()::plus));
+    return windowEnds.anyMatch(end ->
+        contract().anyMatch(contract -> !end.isAfter(repeat.at().plus(contract.attemptTimeout()))));
   }
 
   /** Returns the earliest due time allowed by the enqueue request. */
@@ -453,10 +443,8 @@ record WorkHistory(UUID id, List<Fact> facts) {
     return all(Restored.class)
         .filter(restore -> !effect.startedAt().isAfter(restore.at()))
         .filter(restore -> !effect.at().isBefore(restore.backupTime()))
-        .anyMatch(
-            restore ->
-                all(Finished.class)
-                    .allMatch(finished -> finished.at().isBefore(restore.backupTime())));
+        .anyMatch(restore ->
+            all(Finished.class).allMatch(finished -> finished.at().isBefore(restore.backupTime())));
   }
 
   /** Returns whether an operator retried the job at or after the given time. */
@@ -499,9 +487,8 @@ record WorkHistory(UUID id, List<Fact> facts) {
   /** Returns whether the permit's attempt reported its outcome after it had lost its claim. */
   boolean isReportedLate(Permit permit) {
     return all(Event.class)
-        .anyMatch(
-            event ->
-                event.event().equals("late_outcome") && event.generation() == permit.generation());
+        .anyMatch(event ->
+            event.event().equals("late_outcome") && event.generation() == permit.generation());
   }
 
   /**
@@ -522,13 +509,12 @@ record WorkHistory(UUID id, List<Fact> facts) {
    */
   boolean isPremature(Reconciliation reconciliation) {
     return contract()
-        .anyMatch(
-            contract ->
-                senders().allMatch(sender -> sender.safety().equals("manual_resolution"))
-                    || suspendedBefore(reconciliation.at())
-                        .filter(since -> !isResending(since, reconciliation.at()))
-                        .map(since -> earliestLookup(since, contract))
-                        .anyMatch(reconciliation.at()::isBefore));
+        .anyMatch(contract ->
+            senders().allMatch(sender -> sender.safety().equals("manual_resolution"))
+                || suspendedBefore(reconciliation.at())
+                    .filter(since -> !isResending(since, reconciliation.at()))
+                    .map(since -> earliestLookup(since, contract))
+                    .anyMatch(reconciliation.at()::isBefore));
   }
 
   /**

@@ -102,8 +102,7 @@ record Confirmations(Shop shop) {
   private boolean hasAnswered(Instance instance) {
     return shop.operator().failovers().pending().isEmpty()
         && shop.failovers.latest().workers().stream()
-            .anyMatch(
-                each ->
-                    each.name().equals(instance.name) && each.answer() != FailoverView.Answer.NONE);
+            .anyMatch(each ->
+                each.name().equals(instance.name) && each.answer() != FailoverView.Answer.NONE);
   }
 }

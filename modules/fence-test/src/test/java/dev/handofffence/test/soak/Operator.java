@@ -72,14 +72,13 @@ final class Operator {
     shop.orders().forEach(order -> shop.oracle.job(order).ifPresent(job -> before.put(order, job)));
     shop.operator().retry(filter, AUDIT);
     shop.oracle.check();
-    before.forEach(
-        (order, job) -> {
-          if (shop.oracle.job(order).orElseThrow().revision() != job.revision()) {
-            WorkRevision revision = WorkRevision.of(job.scope(), job.workId(), job.revision());
-            shop.journal.require(previewed.contains(revision), order, "retried without a preview");
-            noteRetry(order, job, filter);
-          }
-        });
+    before.forEach((order, job) -> {
+      if (shop.oracle.job(order).orElseThrow().revision() != job.revision()) {
+        WorkRevision revision = WorkRevision.of(job.scope(), job.workId(), job.revision());
+        shop.journal.require(previewed.contains(revision), order, "retried without a preview");
+        noteRetry(order, job, filter);
+      }
+    });
     previewed = shop.operator().dryRun().retry(WorkFilter.all(), AUDIT).preview().jobs();
   }
 
