@@ -234,19 +234,20 @@ select
 
 -- HandoffExitSql.ROLLBACK_CALL_AFTER_CALLBACK[0]: HandoffExitSql.ROLLBACK_TO_OPERATION
 -- HandoffExitSql.ROLLBACK_CALL_AFTER_CALLBACK[1]
-select case
-  when (
-    coalesce(
-      pg_catalog.current_setting('durable.handoff', true),
-      ''
-    ) <> :mark
-    and cast(
-      pg_catalog.pg_current_xact_id()
-      as varchar
-    ) = :transaction_id
-  ) then true
-  else durable.stop_handoff(reason := 'SAVEPOINT_REPLACED')
-end;
+select
+  case
+    when (
+      coalesce(
+        pg_catalog.current_setting('durable.handoff', true),
+        ''
+      ) <> :mark
+      and cast(
+        pg_catalog.pg_current_xact_id()
+        as varchar
+      ) = :transaction_id
+    ) then true
+    else durable.stop_handoff(reason := 'SAVEPOINT_REPLACED')
+  end;
 
 -- HandoffExitSql.ROLLBACK_CALL_AFTER_CALLBACK[2]: HandoffExitSql.RELEASE_OPERATION
 

@@ -823,25 +823,26 @@ select pg_catalog.set_config(
 );
 
 -- JobSql.UNBLOCK[0]
-select case
-  when coalesce(
-    pg_catalog.current_setting('durable.is_worker', true),
-    ''
-  ) = 'on' then cast(
-    pg_catalog.pg_notify(
-      'durable_work',
-      cast(chosen.worker_id as varchar)
+select
+  case
+    when coalesce(
+      pg_catalog.current_setting('durable.is_worker', true),
+      ''
+    ) = 'on' then cast(
+      pg_catalog.pg_notify(
+        'durable_work',
+        cast(chosen.worker_id as varchar)
+      )
+      as varchar
     )
-    as varchar
-  )
-  when pg_catalog.pg_try_advisory_xact_lock(1363580797972728091) then cast(
-    pg_catalog.pg_notify(
-      'durable_work',
-      cast(chosen.worker_id as varchar)
+    when pg_catalog.pg_try_advisory_xact_lock(1363580797972728091) then cast(
+      pg_catalog.pg_notify(
+        'durable_work',
+        cast(chosen.worker_id as varchar)
+      )
+      as varchar
     )
-    as varchar
-  )
-end
+  end
 from
   (
     select

@@ -20,25 +20,26 @@ select durable.lock_ordering_keys(cast(
 ));
 
 -- OrderingSql.UNBLOCK_POSTPONED[0]
-select case
-  when coalesce(
-    pg_catalog.current_setting('durable.is_worker', true),
-    ''
-  ) = 'on' then cast(
-    pg_catalog.pg_notify(
-      'durable_work',
-      cast(chosen.worker_id as varchar)
+select
+  case
+    when coalesce(
+      pg_catalog.current_setting('durable.is_worker', true),
+      ''
+    ) = 'on' then cast(
+      pg_catalog.pg_notify(
+        'durable_work',
+        cast(chosen.worker_id as varchar)
+      )
+      as varchar
     )
-    as varchar
-  )
-  when pg_catalog.pg_try_advisory_xact_lock(1363580797972728091) then cast(
-    pg_catalog.pg_notify(
-      'durable_work',
-      cast(chosen.worker_id as varchar)
+    when pg_catalog.pg_try_advisory_xact_lock(1363580797972728091) then cast(
+      pg_catalog.pg_notify(
+        'durable_work',
+        cast(chosen.worker_id as varchar)
+      )
+      as varchar
     )
-    as varchar
-  )
-end
+  end
 from
   (
     select

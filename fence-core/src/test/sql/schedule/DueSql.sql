@@ -61,7 +61,7 @@ where (
       and durable.scope.disabled_at is null
     )
   ) is not null
-  and ((durable.schedule.contract_name || '/') || durable.schedule.contract_version) = any (
+  and (durable.schedule.contract_name || '/' || durable.schedule.contract_version) = any (
     cast(
       :contracts
       as text[]
@@ -101,7 +101,7 @@ order by durable.schedule.due_at asc
       and durable.scope.disabled_at is null
     )
   ) is not null
-  and ((durable.schedule.contract_name || '/') || durable.schedule.contract_version) = any (
+  and (durable.schedule.contract_name || '/' || durable.schedule.contract_version) = any (
     cast(
       :contracts
       as text[]
@@ -137,7 +137,7 @@ where (
       as bigint[]
     )
   )
-  and ((durable.schedule_queue.contract_name || '/') || durable.schedule_queue.contract_version) = any (
+  and (durable.schedule_queue.contract_name || '/' || durable.schedule_queue.contract_version) = any (
     cast(
       :contracts
       as text[]
@@ -163,7 +163,7 @@ fetch next 5 rows only;
       as bigint[]
     )
   )
-  and ((durable.schedule_queue.contract_name || '/') || durable.schedule_queue.contract_version) = any (
+  and (durable.schedule_queue.contract_name || '/' || durable.schedule_queue.contract_version) = any (
     cast(
       :contracts
       as text[]
@@ -192,7 +192,7 @@ fetch next 100 rows only;
       as bigint[]
     )
   )
-  and ((durable.schedule_queue.contract_name || '/') || durable.schedule_queue.contract_version) = any (
+  and (durable.schedule_queue.contract_name || '/' || durable.schedule_queue.contract_version) = any (
     cast(
       :contracts
       as text[]

@@ -12,8 +12,8 @@ class SupportedVersionsTest {
   @ParameterizedTest
   @CsvSource({
     "JDK, maven.compiler.release, maven.compiler.release",
-    "jOOQ, oldest_jooq, jooq.version",
-    "'jOOQ plugin, with `fence-codegen`', oldest_jooq_plugin, jooq.version",
+    "jOOQ, oldest_jooq, newest_jooq",
+    "'jOOQ plugin, with `fence-codegen`', oldest_jooq_plugin, newest_jooq",
     "Flyway, oldest_flyway, flyway.version",
     "pgjdbc, oldest_pgjdbc, postgresql.version"
   })

@@ -43,7 +43,7 @@ class UnsuitableDependencyTest {
 
   @ParameterizedTest
   @CsvSource({
-    "jOOQ,   org.jooq,            Constants,  VERSION,        3.20.21",
+    "jOOQ,   org.jooq,            Constants,  VERSION,        3.19.40",
     "pgjdbc, org.postgresql.util, DriverInfo, DRIVER_VERSION, 42.7.2"
   })
   void oldVersion_isRefusedByEveryEntryPoint(

@@ -8,7 +8,7 @@ import java.lang.module.ModuleDescriptor.Version;
  */
 public final class Dependencies {
 
-  private static final String MIN_JOOQ = "3.21.0";
+  private static final String MIN_JOOQ = "3.20.0";
   private static final String MIN_DRIVER = "42.7.3";
   private static final String MIN_FLYWAY = "10.10.0";
 
