@@ -12,8 +12,10 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
@@ -41,6 +43,24 @@ class CancellationSourceTest {
     source.cancel();
     source.token().onCancel(runs::incrementAndGet);
     assertThat(runs).hasValue(1);
+  }
+
+  @Test
+  void timeout_cancels_whileTheApplicationBlocksTheCommonPool() {
+    int threads = ForkJoinPool.getCommonPoolParallelism();
+    Semaphore gate = new Semaphore(0);
+    for (int i = 0; i < threads; i++) {
+      ForkJoinPool.commonPool().execute(gate::acquireUninterruptibly);
+    }
+    try {
+      await().atMost(Duration.ofMinutes(1)).until(() -> gate.getQueueLength() == threads);
+
+      source.cancelAfter(Duration.ofMillis(1));
+
+      await().atMost(Duration.ofSeconds(30)).until(source.token()::isCanceled);
+    } finally {
+      gate.release(threads);
+    }
   }
 
   @Test

@@ -33,7 +33,9 @@ class ConcurrentStartTest {
       CyclicBarrier barrier = new CyclicBarrier(2);
       List<CompletableFuture<ConfigurableApplicationContext>> instances =
           Stream.of(1, 2)
-              .map(i -> CompletableFuture.supplyAsync(() -> start(database, barrier)))
+              .map(i ->
+                  CompletableFuture.supplyAsync(
+                      () -> start(database, barrier), Thread.ofPlatform()::start))
               .toList();
       for (CompletableFuture<ConfigurableApplicationContext> instance : instances) {
         try (ConfigurableApplicationContext application = instance.join()) {
