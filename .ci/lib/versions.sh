@@ -5,6 +5,6 @@ previous_release=6734b5036 # the commit of the previous schema version
 oldest_jooq=3.20.0
 oldest_jooq_plugin=3.19.19
 oldest_flyway=10.10.0
-oldest_pgjdbc=42.7.3
+oldest_pgjdbc=42.7.6
 
 newest_jooq=3.21.10

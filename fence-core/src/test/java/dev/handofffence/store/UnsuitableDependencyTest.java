@@ -44,7 +44,7 @@ class UnsuitableDependencyTest {
   @ParameterizedTest
   @CsvSource({
     "jOOQ,   org.jooq,            Constants,  VERSION,        3.19.40",
-    "pgjdbc, org.postgresql.util, DriverInfo, DRIVER_VERSION, 42.7.2"
+    "pgjdbc, org.postgresql.util, DriverInfo, DRIVER_VERSION, 42.7.5"
   })
   void oldVersion_isRefusedByEveryEntryPoint(
       String name,
