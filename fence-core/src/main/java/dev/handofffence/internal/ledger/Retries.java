@@ -43,9 +43,18 @@ record Retries(List<Request> attempts) {
    * <p>It stays yes if a webhook rejects A again, because that may be a copy of the first decline.
    * {@code lifecycle} raises a conflict instead, and only a reversal or an operator can take the
    * success back.
+   *
+   * <p>The earlier attempt must have reported before the successful one ended. A stalled worker may
+   * send last, and find that the bank has taken A back.
    */
   boolean haveResumed() {
-    return any(attempts, each -> each.report().isSuccess() && followsRejection(each));
+    return any(
+        attempts, each -> each.report().isSuccess() && reportedBy(each).followsRejection(each));
+  }
+
+  /** Returns the attempts that had named the operation when the given one ended. */
+  private Retries reportedBy(Request attempt) {
+    return new Retries(only(attempts, each -> each.namedAt() < attempt.endedAt()));
   }
 
   /** Whether a rejection can be about an earlier try than the one that the provider accepted. */
