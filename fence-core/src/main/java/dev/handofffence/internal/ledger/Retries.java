@@ -25,10 +25,17 @@ record Retries(List<Request> attempts) {
    * retries the job, and the bank answers that A is being processed again. The old rejection must
    * not end the job with "no" while A can still be paid. A reversal is final, so nothing reopens
    * it.
+   *
+   * <p>An attempt's rejection also stays if it was reported after a success. Its worker may have
+   * stalled, sent last, and found that the bank has taken A back.
    */
-  boolean haveReopened(Fact rejection) {
+  boolean haveReopened(Fact rejection, List<Fact> successes) {
     List<Request> accepted = only(attempts, each -> each.report().is(Kind.ACCEPTED));
-    return !rejection.is(Kind.REVERSED) && any(accepted, each -> canPrecede(rejection, each));
+    boolean mayBeReturn =
+        rejection.isOfAttempt() && any(successes, each -> each.revision() < rejection.revision());
+    return !rejection.is(Kind.REVERSED)
+        && !mayBeReturn
+        && any(accepted, each -> canPrecede(rejection, each));
   }
 
   /**
@@ -44,17 +51,17 @@ record Retries(List<Request> attempts) {
    * {@code lifecycle} raises a conflict instead, and only a reversal or an operator can take the
    * success back.
    *
-   * <p>The earlier attempt must have reported before the successful one ended. A stalled worker may
-   * send last, and find that the bank has taken A back.
+   * <p>No attempt may have reported a rejection after the successful one ended. A stalled worker
+   * may send last, and find that the bank has taken A back.
    */
   boolean haveResumed() {
     return any(
-        attempts, each -> each.report().isSuccess() && reportedBy(each).followsRejection(each));
+        attempts,
+        each -> each.report().isSuccess() && followsRejection(each) && !isRejectedAfter(each));
   }
 
-  /** Returns the attempts that had named the operation when the given one ended. */
-  private Retries reportedBy(Request attempt) {
-    return new Retries(only(attempts, each -> each.namedAt() < attempt.endedAt()));
+  private boolean isRejectedAfter(Request attempt) {
+    return any(attempts, each -> each.report().isRejection() && each.namedAt() > attempt.endedAt());
   }
 
   /** Whether a rejection can be about an earlier try than the one that the provider accepted. */
