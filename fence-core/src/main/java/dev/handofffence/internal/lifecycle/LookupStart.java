@@ -36,11 +36,11 @@ public record LookupStart(Instant at, long revision, @Nullable String operation)
    * Whether a success that the reconciler has found must still be recorded, like a webhook, after
    * the command that would resolve the job with it was refused. That is so if the job has merely
    * changed: a payment stays paid even if the customer has canceled its job during the lookup. It
-   * is also so if the reconciler was asked about a specific operation, and the refusal says that
-   * the job needs an operator, for example because of another open request.
+   * is also so if the reconciler was asked about an accepted operation, with or without a name, and
+   * the refusal says that the job needs an operator, for example because of another open request.
    */
-  public boolean keepsSuccess(Problem refusal) {
-    return JOB_CHANGED.contains(refusal)
-        || (operation != null && refusal == Problem.EVIDENCE_REQUIRED);
+  public boolean keepsSuccess(Problem refusal, Job job) {
+    boolean wasAccepted = operation != null || job.ledger().awaitsOutcome();
+    return JOB_CHANGED.contains(refusal) || (wasAccepted && refusal == Problem.EVIDENCE_REQUIRED);
   }
 }
