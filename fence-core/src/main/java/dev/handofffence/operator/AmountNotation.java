@@ -6,6 +6,7 @@ import java.util.Currency;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -17,12 +18,18 @@ enum AmountNotation {
 
   private static final int MAX_LENGTH = 60;
 
+  // A statement marks a debit with DR, and a credit with CR.
+  private static final Set<String> NEGATIVE = Set.of("-", "\u2212", "()", "DR", "DR.");
+  private static final Set<String> POSITIVE = Set.of("", "+", "CR", "CR.");
+
   final String description;
   private final Pattern pattern;
 
   AmountNotation(String description, String number) {
     this.description = description;
-    this.pattern = Pattern.compile("(?<before>[^\\d.,]*)" + number + "(?<after>[^\\d.,]*)");
+    this.pattern =
+        Pattern.compile(
+            "(?<before>[^\\d.,]*)" + number + "(?<after>[^\\d.,]*|[^\\d.,]*(?i:[CD]R)\\.)");
   }
 
   /**
@@ -42,8 +49,8 @@ enum AmountNotation {
       return Optional.empty();
     }
     String sign = withoutCurrency(parts.group("before") + parts.group("after"), currency);
-    boolean isNegative = sign.equals("-") || sign.equals("\u2212") || sign.equals("()");
-    if (!isNegative && !sign.isEmpty() && !sign.equals("+")) {
+    boolean isNegative = NEGATIVE.contains(sign);
+    if (!isNegative && !POSITIVE.contains(sign)) {
       return Optional.empty();
     }
     StringBuilder digits = new StringBuilder(isNegative ? "-0" : "0");

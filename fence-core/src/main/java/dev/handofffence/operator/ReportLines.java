@@ -22,6 +22,7 @@ import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Converts the rows of a provider's export to settlement lines. */
 final class ReportLines implements SettlementFile {
@@ -40,6 +41,9 @@ final class ReportLines implements SettlementFile {
   /** A plus that is not part of an exponent. */
   private static final Pattern PLUS_SIGN = Pattern.compile("(?<!\\d[Ee])\\+");
 
+  /** The mark of a credit, but not the currency code CRC. */
+  private static final Pattern CREDIT_MARK = Pattern.compile("(?i)CR(?!C)");
+
   private static final Pattern KEY_QUOTES = Pattern.compile("[\"'={}]");
 
   private static final int KEY_DIGITS = 32;
@@ -52,6 +56,9 @@ final class ReportLines implements SettlementFile {
   private final Map<String, Long> unmapped = new TreeMap<>();
   private long ignored;
   private boolean isConsumed;
+
+  /** Whether the positive amounts are marked as credits; null until the first has been read. */
+  private @Nullable Boolean marksCredits;
 
   /** The number of cells in each line; 0 until the first has been read. */
   private int width;
@@ -258,13 +265,28 @@ final class ReportLines implements SettlementFile {
    * @param own the amount in the column of the payments
    */
   private boolean hasOtherSign(Row row, Optional<Amount> own) {
+    String cell = columns.cell(row, Column.AMOUNT);
+    boolean isCredit = CREDIT_MARK.matcher(cell).find();
     if (format.paymentSign().isEmpty()
-        && (signum(own) < 0 || PLUS_SIGN.matcher(columns.cell(row, Column.AMOUNT)).find())) {
+        && (signum(own) < 0 || isCredit || PLUS_SIGN.matcher(cell).find())) {
       throw malformed(
           row,
           "its amount has a sign, so it may be a payment or a return. Say which sign the jobs' payments have, with --payment-sign - or --payment-sign +");
     }
+    if (signum(own) > 0) {
+      requireEqualMarks(row, isCredit);
+    }
     return signum(own) != (format.paymentSign().orElse('+') == '-' ? -1 : 1);
+  }
+
+  /** A card's statement marks only its credits, so both directions would look positive. */
+  private void requireEqualMarks(Row row, boolean isCredit) {
+    if (marksCredits != null && marksCredits != isCredit) {
+      throw malformed(
+          row,
+          "some amounts are marked CR and others have no mark, so their signs do not tell payments from returns. Mark the debits with DR or a minus");
+    }
+    marksCredits = isCredit;
   }
 
   private static int signum(Optional<Amount> amount) {

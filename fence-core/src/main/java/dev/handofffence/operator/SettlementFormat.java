@@ -128,7 +128,7 @@ public sealed interface SettlementFormat permits DefaultSettlementFormat {
 
   /**
    * Reads the amounts in major units, such as euros. They may have a sign, thousands separators and
-   * the currency's code or symbol.
+   * the currency's code or symbol. The mark DR counts as a minus, and CR as a plus.
    *
    * @param mark a period or a comma
    * @return a copy that reads amounts

@@ -129,6 +129,10 @@ class SettlementFormatTest {
           , | +1 250,05 €  | 1250.05
           , | −0,001       | -0.001
           m | -1999        | -19.99
+          . | 19.99 DR     | -19.99
+          . | 19.99 EUR Dr.| -19.99
+          . | Cr 19.99     | 19.99
+          . | -19.99 CR    |
           . | 19,99        |
           , | 19.99        |
           , | 0.250        |
@@ -165,6 +169,9 @@ class SettlementFormatTest {
     "-, pending;5;, opposite",
     "+, applied;5;, applied",
     "+, applied;(5);, opposite",
+    "-, applied;5 DR;, applied",
+    "-, applied;5 CR;, opposite",
+    "+, applied;5 DR;, opposite",
     ", applied;5;0, applied",
     ", applied;5E+1;, applied",
     ", applied;;5, opposite",
@@ -182,6 +189,31 @@ class SettlementFormatTest {
         .singleElement()
         .asString()
         .contains(status);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    ", 5 DR, 5 DR, Line 2, --payment-sign",
+    ", 5 CR, 5 CR, Line 2, --payment-sign",
+    "+, 5, 5 CR, Line 3, some amounts are marked CR",
+    "+, 5cr., 5, Line 3, some amounts are marked CR"
+  })
+  void markThatLeavesTheDirectionOpen_isRefused(
+      Character sign, String first, String second, String line, String cause) {
+    SettlementFormat format = CSV.decimalMark('.').currency("EUR").allApplied();
+    String text = "reference;amount\nch_1;%s\nch_2;%s".formatted(first, second);
+
+    assertThatThrownBy(() -> read(sign == null ? format : format.paymentSign(sign), text, UTF_8))
+        .hasMessageContainingAll(line, cause);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"CRC, 5 CRC", "IDR, IDR 5", "XDR, 5XDR"})
+  void currencyCode_isNoMark(String currency, String cell) throws IOException {
+    SettlementFormat format = CSV.decimalMark('.').currency(currency).allApplied();
+
+    assertThat(read(format, "reference;amount\nch_1;" + cell, UTF_8))
+        .containsExactly(applied("ch_1").amount(Amount.of(new BigDecimal(5), currency)));
   }
 
   @ParameterizedTest
