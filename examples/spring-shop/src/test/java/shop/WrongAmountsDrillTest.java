@@ -3,11 +3,13 @@ package shop;
 import static dev.handofffence.Effect.NO;
 import static dev.handofffence.Effect.UNKNOWN;
 import static dev.handofffence.Effect.YES;
+import static dev.handofffence.WorkState.CANCELED;
 import static java.time.ZoneOffset.UTC;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.stripe.param.PaymentIntentCreateParams;
 import com.stripe.param.RefundCreateParams;
+import dev.handofffence.Evidence;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.Schedule;
 import dev.handofffence.Work;
@@ -18,6 +20,7 @@ import dev.handofffence.WorkRequest;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FlowAdmin;
 import dev.handofffence.operator.FlowTarget;
+import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.stripe.StripeAccount;
 import dev.handofffence.test.FakeStripe;
@@ -69,6 +72,7 @@ class WrongAmountsDrillTest {
   private Orders orders;
   private WorkQueue queue;
   private TestWorker worker;
+  private WorkOperator operator;
   private FlowAdmin flow;
 
   @BeforeEach
@@ -84,7 +88,8 @@ class WrongAmountsDrillTest {
             "--spring.flyway.enabled=false");
     orders = shop.bean(Orders.class);
     queue = shop.bean(WorkQueue.class);
-    flow = WorkOperator.of(database).flow();
+    operator = WorkOperator.of(database);
+    flow = operator.flow();
     worker = TestWorker.on(queue, database).register(renewals());
     shop.context().getBeansOfType(WorkDefinition.class).values().forEach(worker::register);
   }
@@ -174,29 +179,29 @@ class WrongAmountsDrillTest {
     queue.enqueueAllAndCommit(waiting);
     assertThat(amounts.stream().flatMap(this::copies).map(Work::effect))
         .filteredOn(UNKNOWN::equals)
-        .hasSize(6);
+        .hasSize(16);
 
     flow.pause(FlowTarget.all(), AUDIT);
-    List<Work<Long, String>> others = new ArrayList<>();
-    Comparator<Work<Long, String>> preferred =
-        Comparator.comparingInt(job -> List.of(YES, UNKNOWN, NO).indexOf(job.effect()));
     follow(
         "Duplicate jobs",
         Map.of(
-            "keep one job: a `YES` if there is one, or else an `UNKNOWN`",
-            () ->
-                amounts.forEach(
-                    cents -> copies(cents).sorted(preferred).skip(1).forEach(others::add)),
-            "Cancel the other jobs",
-            () -> others.forEach(job -> queue.cancel(RENEW, job.key())),
-            "resume",
+            "a `YES` or `UNKNOWN` job, cancel all of its unfinished jobs",
+            () -> amounts.forEach(this::cancelCopies),
+            "Resume",
             () -> flow.resume(FlowTarget.all(), AUDIT),
             "Wait until no copy is `UNKNOWN`",
             () -> {
               worker.advance(Duration.ofHours(3));
+              operator.resolve(WorkFilter.all().needingAttention(), Evidence.ruledOut(), AUDIT);
               assertThat(amounts.stream().flatMap(this::copies).map(Work::effect))
                   .doesNotContain(UNKNOWN);
             },
+            "ended as `CANCELED`, retry one",
+            () ->
+                amounts.stream()
+                    .filter(cents -> copies(cents).allMatch(job -> job.state() == CANCELED))
+                    .map(cents -> WorkFilter.byKey(cents + "-1").includingCanceled())
+                    .forEach(first -> operator.retry(first, AUDIT)),
             "refund all but one",
             () ->
                 amounts.stream()
@@ -206,12 +211,21 @@ class WrongAmountsDrillTest {
     worker.runDue();
 
     assertThat(amountsKept()).containsExactlyInAnyOrderElementsOf(amounts);
-    assertThat(stripe.refunds()).as("the orders of which both copies had sent").hasSize(4);
+    assertThat(stripe.refunds()).as("the orders of which both copies had paid").hasSize(4);
+  }
+
+  private void cancelCopies(long cents) {
+    boolean mayBePaid = copies(cents).anyMatch(job -> job.effect() != NO);
+    copies(cents)
+        .filter(job -> !job.state().isTerminal())
+        .skip(mayBePaid ? 0 : 1)
+        .forEach(job -> queue.cancel(RENEW, job.key()));
   }
 
   private enum Stage {
     PAID,
     PAID_WITHOUT_AN_ANSWER,
+    UNPAID_WITHOUT_AN_ANSWER,
     WAITING
   }
 
@@ -223,6 +237,8 @@ class WrongAmountsDrillTest {
     }
     if (stage == Stage.PAID_WITHOUT_AN_ANSWER) {
       stripe.dropNextResponse();
+    } else if (stage == Stage.UNPAID_WITHOUT_AN_ANSWER) {
+      stripe.failNext(500, "api_error", null);
     }
     // The long backoff keeps an unanswered copy ambiguous until the operator arrives.
     Duration backoff = Duration.ofMinutes(30);
