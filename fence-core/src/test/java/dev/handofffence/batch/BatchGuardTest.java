@@ -229,6 +229,6 @@ class BatchGuardTest extends BatchFixture {
         .runOnce(20, Duration.ofMinutes(5));
 
     assertThat(payouts.audit()).isEqualTo(Map.of("READY/NO", 20L));
-    assertThat(historyOf("3")).contains("account_changed");
+    assertThat(historyOf("3")).contains("account_changed_since_claim");
   }
 }

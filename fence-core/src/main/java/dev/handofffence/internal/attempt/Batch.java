@@ -218,7 +218,7 @@ final class Batch<P, R> {
   private void leaveIfAccountChanged(String destination) {
     for (Member member : members()) {
       if (!destination.equals(member.attempt.work().declaration().destination())) {
-        leave(member, Exit.POSTPONED, "account_changed");
+        leave(member, Exit.POSTPONED, "account_changed_since_claim");
       }
     }
   }

@@ -19,8 +19,11 @@ import org.jspecify.annotations.Nullable;
  * if the provider had answered it with that one. Until then, it is an open request.
  */
 final class Acknowledgments {
+  /**
+   * An executor may pass on a provider's status as its code, so none of these may look like one.
+   */
   private static final String STOPPED =
-      "DUR\\d+|canceled|send_time_limit_passed|account_changed|scope_unavailable";
+      "DUR\\d+|canceled_by_worker|send_time_limit_passed|account_changed_since_claim|scope_unavailable";
 
   private final List<Permit> senders;
   private final List<Fact> reports;

@@ -99,7 +99,10 @@ class AcceptanceStoriesTest {
         manual: attempt rejected, retry, attempt pending, webhook applied a, webhook reversed a -> effect no
         [Acknowledgments.isEarlierCall] manual: attempt retry_before_effect, wait 1m, attempt pending, webhook rejected a -> effect unknown
         [Acknowledgments.wasStopped] manual: attempt requeued code=DUR176, attempt pending, webhook rejected a -> state failed, effect no
-        manual: attempt requeued code=canceled, attempt pending, webhook rejected a -> state failed, effect no
+        manual: attempt requeued code=canceled_by_worker, attempt pending, webhook rejected a -> state failed, effect no
+        manual: attempt postponed code=account_changed_since_claim, wait 1m, attempt pending, webhook rejected a -> effect no
+        manual: attempt retry_before_effect code=canceled, wait 1m, attempt pending, webhook rejected a -> effect unknown
+        manual: attempt retry_before_effect code=account_changed, wait 1m, attempt pending, webhook rejected a -> effect unknown
         manual: attempt send_expired code=send_time_limit_passed, wait 1m, attempt pending, webhook rejected a -> effect no
         manual: claim, end retry_before_effect, wait 1m, attempt pending, webhook rejected a -> effect no
         manual: attempt ambiguous, resolve rejected, retry, attempt pending, webhook applied a, webhook reversed a -> effect unknown
