@@ -219,4 +219,5 @@ select
   pg_catalog.set_config('enable_material', 'off', true),
   pg_catalog.set_config('enable_memoize', 'off', true),
   pg_catalog.set_config('max_parallel_workers_per_gather', '0', true),
-  pg_catalog.set_config('jit', 'off', true);
+  pg_catalog.set_config('jit', 'off', true),
+  pg_catalog.set_config('enable_sort', 'off', true);

@@ -18,6 +18,7 @@ select
   durable.all_schedules.warning,
   durable.all_schedules.read_at,
   durable.all_schedules.run_requested_at,
+  durable.all_schedules.scope_key,
   case
     when durable.all_schedules.paused = true then 'PAUSED'
     when durable.all_schedules.error is not null then 'FAILING'
@@ -26,7 +27,8 @@ select
   end as status
 from durable.all_schedules
 where (
-  durable.all_schedules.scope_id = :scope_id
+  durable.all_schedules.scope_key = :scope_key
+  and durable.all_schedules.scope_id = :scope_id
   and durable.all_schedules.name = :name
 );
 
@@ -50,6 +52,7 @@ select
   found.warning,
   found.read_at,
   found.run_requested_at,
+  found.scope_key,
   found.status
 from (
   select
@@ -71,6 +74,7 @@ from (
     durable.all_schedules.warning,
     durable.all_schedules.read_at,
     durable.all_schedules.run_requested_at,
+    durable.all_schedules.scope_key,
     case
       when durable.all_schedules.paused = true then 'PAUSED'
       when durable.all_schedules.error is not null then 'FAILING'

@@ -59,7 +59,8 @@ final class DueSql {
   private static final Param<String[]> DECLARED_NAMES = param("declared", SQLDataType.CLOB.array());
   private static final Param<Integer> LIMIT = param("limit", SQLDataType.INTEGER);
 
-  private static final Statement USE_INDEXES = Statement.of(select(PlannerSql.USE_INDEXES));
+  private static final Statement USE_INDEXES =
+      Statement.of(select(PlannerSql.USE_INDEXES).select(PlannerSql.NO_SORT));
   private static final Statement BEFORE_LOCK =
       Statement.of(select(StoreSql.LIMIT_IDLE_TIME, PlannerSql.NO_SORT));
   private static final Map<DueOrder, Statement> POLLS = byOrder(DueSql::pollQuery);

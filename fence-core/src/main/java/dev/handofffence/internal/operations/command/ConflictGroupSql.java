@@ -19,6 +19,7 @@ import dev.handofffence.internal.operations.view.Views;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Enums;
+import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
@@ -81,6 +82,7 @@ final class ConflictGroupSql {
           .offset(OFFSET)
           .asTable("newest");
 
+  /** Looks up the job of each conflict, so it must follow {@link PlannerSql#USE_INDEXES}. */
   static final Statement USE_SCOPES = ConflictSql.setVisibleScopes(PAGE);
 
   /** Must follow {@link #USE_SCOPES}. */

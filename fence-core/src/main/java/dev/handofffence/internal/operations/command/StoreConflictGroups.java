@@ -6,6 +6,7 @@ import dev.handofffence.internal.jobs.MatchSql;
 import dev.handofffence.internal.operations.query.OperatorContext;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Row;
+import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.ConflictGroups;
@@ -38,7 +39,7 @@ public record StoreConflictGroups(
   public List<WorkConflict> conflicts(String group, Instant until, int offset, int limit) {
     return new StoreConflicts(context)
         .list(
-            ConflictGroupSql.USE_SCOPES,
+            Script.of(ScopedSql.USE_SCOPE, ConflictGroupSql.USE_SCOPES),
             ConflictGroupSql.CONFLICTS,
             page(group, until, offset, limit));
   }

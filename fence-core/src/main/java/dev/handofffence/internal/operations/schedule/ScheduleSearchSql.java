@@ -7,6 +7,7 @@ import static dev.handofffence.internal.operations.schedule.ScheduleAdminSql.STA
 import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.store.ScopedSql.ROW_LIMIT;
 import static dev.handofffence.internal.store.ScopedSql.SCOPE_ID;
+import static dev.handofffence.internal.store.ScopedSql.SCOPE_KEY;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
@@ -40,7 +41,8 @@ final class ScheduleSearchSql {
           select(ALL_SCHEDULES.fields())
               .select(STATUS)
               .from(ALL_SCHEDULES)
-              .where(ALL_SCHEDULES.SCOPE_ID.eq(SCOPE_ID))
+              .where(ALL_SCHEDULES.SCOPE_KEY.eq(SCOPE_KEY))
+              .and(ALL_SCHEDULES.SCOPE_ID.eq(SCOPE_ID))
               .and(ALL_SCHEDULES.NAME.eq(NAME)));
 
   private ScheduleSearchSql() {}
