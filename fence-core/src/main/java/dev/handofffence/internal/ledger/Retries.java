@@ -26,13 +26,14 @@ record Retries(List<Request> attempts) {
    * not end the job with "no" while A can still be paid. A reversal is final, so nothing reopens
    * it.
    *
-   * <p>An attempt's rejection also stays if it was reported after a success. Its worker may have
-   * stalled, sent last, and found that the bank has taken A back.
+   * <p>A stalled worker's rejection also stays if it was reported after a success. The worker may
+   * have sent last, and found that the bank has taken A back.
    */
   boolean haveReopened(Fact rejection, List<Fact> successes) {
     List<Request> accepted = only(attempts, each -> each.report().is(Kind.ACCEPTED));
     boolean mayBeReturn =
-        rejection.isOfAttempt() && any(successes, each -> each.revision() < rejection.revision());
+        any(attempts, each -> each.hasStalled() && each.report().equals(rejection))
+            && any(successes, each -> each.revision() < rejection.revision());
     return !rejection.is(Kind.REVERSED)
         && !mayBeReturn
         && any(accepted, each -> canPrecede(rejection, each));

@@ -193,6 +193,11 @@ final class Tables {
   int lateReports;
 
   /**
+   * A decline may be older than the try of a stalled worker. Set only in {@link ConformanceTest}.
+   */
+  boolean hasDoubtfulDecline;
+
+  /**
    * The states of a finished job's permits, which later facts do not change. Set only in {@link
    * ConformanceTest}.
    */
@@ -276,6 +281,7 @@ final class Tables {
     copy.disputed = disputed;
     copy.reversedGeneration = reversedGeneration;
     copy.lateReports = lateReports;
+    copy.hasDoubtfulDecline = hasDoubtfulDecline;
     copy.finalPermits = finalPermits;
     copy.windowIsTooLong = windowIsTooLong;
     copy.hasStartTime = hasStartTime;
@@ -510,6 +516,7 @@ final class Tables {
         + claimsBeforeLoss
         + webhook
         + disputed
+        + hasDoubtfulDecline
         + reversedGeneration
         + (has(Permit.ACCEPTED) || has(Permit.DECLINED) || has(Permit.APPLIED) ? lateReports : 0)
         + resolvedAsApplied
