@@ -65,6 +65,11 @@ enum AmountNotation {
     return Optional.of(Amount.of(new BigDecimal(digits.toString()), code));
   }
 
+  /** Whether a cell that was parsed has the mark CR, and not just a currency such as CRC. */
+  static boolean marksCredit(String cell, Currency currency) {
+    return withoutCurrency(cell, currency).contains("CR");
+  }
+
   /** Removes spaces, and the code or symbol of the currency. Those of another one remain. */
   private static String withoutCurrency(String text, Currency currency) {
     if (text.isEmpty() || text.equals("-")) {

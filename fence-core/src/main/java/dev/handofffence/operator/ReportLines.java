@@ -41,9 +41,6 @@ final class ReportLines implements SettlementFile {
   /** A plus that is not part of an exponent. */
   private static final Pattern PLUS_SIGN = Pattern.compile("(?<!\\d[Ee])\\+");
 
-  /** The mark of a credit, but not the currency code CRC. */
-  private static final Pattern CREDIT_MARK = Pattern.compile("(?i)CR(?!C)");
-
   private static final Pattern KEY_QUOTES = Pattern.compile("[\"'={}]");
 
   private static final int KEY_DIGITS = 32;
@@ -266,7 +263,7 @@ final class ReportLines implements SettlementFile {
    */
   private boolean hasOtherSign(Row row, Optional<Amount> own) {
     String cell = columns.cell(row, Column.AMOUNT);
-    boolean isCredit = CREDIT_MARK.matcher(cell).find();
+    boolean isCredit = own.isPresent() && AmountNotation.marksCredit(cell, own.get().currency());
     if (format.paymentSign().isEmpty()
         && (signum(own) < 0 || isCredit || PLUS_SIGN.matcher(cell).find())) {
       throw malformed(

@@ -208,7 +208,7 @@ class SettlementFormatTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"CRC, 5 CRC", "IDR, IDR 5", "XDR, 5XDR"})
+  @CsvSource({"CRC, 5 CRC", "SCR, 5 SCR", "IDR, IDR 5", "XDR, 5XDR"})
   void currencyCode_isNoMark(String currency, String cell) throws IOException {
     SettlementFormat format = CSV.decimalMark('.').currency(currency).allApplied();
 
