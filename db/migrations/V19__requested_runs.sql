@@ -1,7 +1,8 @@
 DO $$ BEGIN PERFORM durable.begin_migration('{durable.all_schedules}'); END $$;
 SET LOCAL citus.enable_ddl_propagation = off;
 
--- Shows operators a run that was requested, and that no worker has enqueued yet. The scope's key lets an index find a schedule.
+-- Shows operators a run that was requested, and that no worker has enqueued yet.
+-- The scope's key lets an index find a schedule.
 CREATE OR REPLACE VIEW durable.all_schedules AS
 SELECT s.scope_id, coalesce(r.new_name, r.name) AS name, r.contract_name, r.expression, r.zone,
        r.manifest_entry IS NOT NULL AS declared, r.paused, r.next_at, r.due_at,
