@@ -1,6 +1,7 @@
 package dev.handofffence.peers;
 
 import static org.jobrunr.server.BackgroundJobServerConfiguration.usingStandardBackgroundJobServerConfiguration;
+import static org.jobrunr.server.configuration.BackgroundJobServerThreadType.PlatformThreads;
 
 import dev.handofffence.comparison.Library;
 import dev.handofffence.comparison.Payment;
@@ -12,6 +13,7 @@ import org.jobrunr.jobs.mappers.JobMapper;
 import org.jobrunr.scheduling.JobScheduler;
 import org.jobrunr.server.BackgroundJobServer;
 import org.jobrunr.server.JobActivator;
+import org.jobrunr.server.configuration.DefaultBackgroundJobServerWorkerPolicy;
 import org.jobrunr.storage.StorageProvider;
 import org.jobrunr.storage.sql.postgres.PostgresStorageProvider;
 import org.jobrunr.utils.mapper.jackson.JacksonJsonMapper;
@@ -70,13 +72,16 @@ public final class JobRunrLibrary extends Library {
             return type.cast(new Payments(shop));
           }
         };
+    // Deleting a job interrupts its thread. That closes the sockets of a virtual thread, including
+    // the one on which the attempt tells the harness of its end.
+    var workers = new DefaultBackgroundJobServerWorkerPolicy(threads, PlatformThreads);
     BackgroundJobServer server =
         new BackgroundJobServer(
             storage,
             json,
             activator,
             usingStandardBackgroundJobServerConfiguration()
-                .andWorkerCount(threads)
+                .andBackgroundJobServerWorkerPolicy(workers)
                 .andPollIntervalInSeconds(POLL_SECONDS)
                 .andServerTimeoutPollIntervalMultiplicand((int) LEASE.toSeconds() / POLL_SECONDS));
     server.start();
