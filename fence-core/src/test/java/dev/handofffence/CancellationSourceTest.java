@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.IdentityHashMap;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutorService;
@@ -16,6 +17,7 @@ import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
@@ -60,6 +62,23 @@ class CancellationSourceTest {
       await().atMost(Duration.ofSeconds(30)).until(source.token()::isCanceled);
     } finally {
       gate.release(threads);
+    }
+  }
+
+  @Test
+  void timeout_cancels_whileTheApplicationBlocksTheTimerOfItsFutures() {
+    Semaphore gate = new Semaphore(0);
+    CompletableFuture<Boolean> call = new CompletableFuture<>();
+    var _ = call.thenRun(gate::acquireUninterruptibly);
+    var _ = call.completeOnTimeout(true, 1, TimeUnit.MILLISECONDS);
+    try {
+      await().atMost(Duration.ofMinutes(1)).until(gate::hasQueuedThreads);
+
+      source.cancelAfter(Duration.ofMillis(1));
+
+      await().atMost(Duration.ofSeconds(30)).until(source.token()::isCanceled);
+    } finally {
+      gate.release();
     }
   }
 
