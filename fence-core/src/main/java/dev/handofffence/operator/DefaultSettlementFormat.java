@@ -166,8 +166,8 @@ record DefaultSettlementFormat(
 
   @Override
   public SettlementFormat paymentSign(char sign) {
-    if (sign != '-' && sign != '+') {
-      throw invalid("the sign of payments must be - or +");
+    if (sign != '-' && sign != '+' && sign != 'C') {
+      throw invalid("the sign of payments must be -, + or C");
     }
     Optional<Character> only = Optional.of(once("sign of payments", paymentSign, sign));
     return new DefaultSettlementFormat(

@@ -268,12 +268,18 @@ final class ReportLines implements SettlementFile {
         && (signum(own) < 0 || isCredit || PLUS_SIGN.matcher(cell).find())) {
       throw malformed(
           row,
-          "its amount has a sign, so it may be a payment or a return. Say which sign the jobs' payments have, with --payment-sign - or --payment-sign +");
+          "its amount has a sign, so it may be a payment or a return. Say which sign the jobs' payments have, with --payment-sign -, + or C for CR");
+    }
+    char sign = format.paymentSign().orElse('+');
+    if (sign == '+' && isCredit) {
+      throw malformed(
+          row,
+          "its amount is marked CR, so it may be a payment or a return. If the jobs' payments have that mark, pass --payment-sign C. If they have none, replace the mark with a minus");
     }
     if (signum(own) > 0) {
       requireEqualMarks(row, isCredit);
     }
-    return signum(own) != (format.paymentSign().orElse('+') == '-' ? -1 : 1);
+    return signum(own) != (sign == '-' ? -1 : 1) || (sign == 'C' && !isCredit);
   }
 
   /** A card's statement marks only its credits, so both directions would look positive. */

@@ -153,10 +153,12 @@ public sealed interface SettlementFormat permits DefaultSettlementFormat {
    * the other sign, or with zero, is {@link SettlementLine#opposite}. Without this statement, a
    * file is refused if such a line has a sign.
    *
-   * @param sign a minus, or a plus, which includes amounts without a sign
+   * @param sign a minus, which includes amounts that are marked DR; a plus, which includes amounts
+   *     without a sign; or {@code C} for amounts that are marked CR. A plus refuses that mark,
+   *     because a card's statement uses it for returns.
    * @return a copy with this sign
    * @throws FenceException {@link Problem#INVALID_REQUEST} for any other character, or if the
-   *     format already has the other sign
+   *     format already has another sign
    */
   @CheckReturnValue
   SettlementFormat paymentSign(char sign);

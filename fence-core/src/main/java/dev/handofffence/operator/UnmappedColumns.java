@@ -110,7 +110,7 @@ final class UnmappedColumns {
     knowsDirection =
         columns.has(Column.DIRECTION)
             || columns.has(Column.OPPOSITE_AMOUNT)
-            || format.paymentSign().orElse('+') == '-';
+            || format.paymentSign().orElse('+') != '+';
     List<String> names = header.cells();
     boolean hasDebits = names.stream().anyMatch(name -> DEBITS.matcher(normalize(name)).matches());
     for (int i = 0; i < names.size() && !format.trustsStatuses(); i++) {

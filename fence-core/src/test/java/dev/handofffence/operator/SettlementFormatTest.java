@@ -145,10 +145,11 @@ class SettlementFormatTest {
           m | 1.999        |
           """)
   void amount_hasTheDeclaredNotation(char mark, String cell, BigDecimal value) throws IOException {
+    char positive = cell.startsWith("Cr") ? 'C' : '+';
     SettlementFormat format =
         (mark == 'm' ? CSV.minorUnits() : CSV.decimalMark(mark))
             .currency("EUR")
-            .paymentSign(value != null && value.signum() < 0 ? '-' : '+');
+            .paymentSign(value != null && value.signum() < 0 ? '-' : positive);
     String text = "reference;amount;status\nch_1;" + cell + ";applied\nch_2;;pending\n";
 
     if (value == null) {
@@ -172,6 +173,11 @@ class SettlementFormatTest {
     "-, applied;5 DR;, applied",
     "-, applied;5 CR;, opposite",
     "+, applied;5 DR;, opposite",
+    "C, applied;5 CR;, applied",
+    "C, applied;5 DR;, opposite",
+    "C, applied;-5;, opposite",
+    "C, applied;5;, opposite",
+    "C, applied;0 CR;, opposite",
     ", applied;5;0, applied",
     ", applied;5E+1;, applied",
     ", applied;;5, opposite",
@@ -195,8 +201,11 @@ class SettlementFormatTest {
   @CsvSource({
     ", 5 DR, 5 DR, Line 2, --payment-sign",
     ", 5 CR, 5 CR, Line 2, --payment-sign",
-    "+, 5, 5 CR, Line 3, some amounts are marked CR",
-    "+, 5cr., 5, Line 3, some amounts are marked CR"
+    "+, 5 CR, 5 CR, Line 2, --payment-sign C",
+    "+, 5, 5 CR, Line 3, --payment-sign C",
+    "-, 5, 5 CR, Line 3, some amounts are marked CR",
+    "C, 5, 5 CR, Line 3, some amounts are marked CR",
+    "C, 5cr., 5, Line 3, some amounts are marked CR"
   })
   void markThatLeavesTheDirectionOpen_isRefused(
       Character sign, String first, String second, String line, String cause) {
@@ -419,7 +428,7 @@ class SettlementFormatTest {
         .hasMessageContaining("opposite_amount");
     assertThatThrownBy(() -> CSV.paymentSign('-').paymentSign('+'))
         .hasMessageContaining("only once");
-    assertThatThrownBy(() -> CSV.paymentSign('D')).hasMessageContaining("- or +");
+    assertThatThrownBy(() -> CSV.paymentSign('D')).hasMessageContaining("-, + or C");
     assertThatThrownBy(() -> CSV.minorUnits().decimalMark(',')).hasMessageContaining("only once");
   }
 

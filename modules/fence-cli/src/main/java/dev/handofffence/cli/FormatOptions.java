@@ -64,7 +64,8 @@ final class FormatOptions {
   @Option(
       names = "--payment-sign",
       paramLabel = "SIGN",
-      description = "The sign of the jobs' payments, - or +, in a file with signed amounts.")
+      description =
+          "The sign of the jobs' payments in a file with signed amounts: -, +, or C if they are marked CR.")
   private @Nullable Character paymentSign;
 
   @Option(
