@@ -102,8 +102,7 @@ record Retries(List<Request> attempts) {
   /**
    * A lookup is judged like a webhook, except that it tells the present status and is never an old
    * copy. If it finds A declined after the retry's claim has ended, then the retry has failed too.
-   * That is how a reopened payment can end with "no". The "no" can be false if the retry's worker
-   * had stalled, and sends only after the lookup.
+   * That is how a reopened payment can end with "no".
    */
   private boolean lookupCanPrecede(Fact rejection, Request accepted) {
     return rejection.revision() < accepted.endedAt() && webhookCanPrecede(rejection, accepted);

@@ -1,7 +1,15 @@
 package dev.handofffence.internal.lifecycle;
 
+import static dev.handofffence.internal.ledger.Lists.any;
+import static dev.handofffence.internal.ledger.Lists.only;
+
+import dev.handofffence.LookupDelay;
 import dev.handofffence.Problem;
+import dev.handofffence.internal.ledger.Fact;
+import dev.handofffence.internal.ledger.Ledger;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +38,47 @@ public record LookupStart(Instant at, long revision, @Nullable String operation)
    */
   public @Nullable String operationOf(@Nullable String reference) {
     return reference == null ? operation : reference;
+  }
+
+  /**
+   * Leaves out the declines that may be older than an attempt's call. A provider can take a
+   * declined operation up again, and a later lookup finds those that are true.
+   */
+  public List<Fact> withoutOldDeclines(List<Fact> found, Job job, LookupDelay delay) {
+    return only(
+        found,
+        each ->
+            !(each.is(Fact.Kind.REJECTED) && overlapsAttempt(job.ledger()))
+                && showsLastTryFrom(each, job, delay) == null);
+  }
+
+  /** Beside a success, a decline cannot cause a false "no", and may reveal a return. */
+  private boolean overlapsAttempt(Ledger ledger) {
+    return !ledger.hasSuccess()
+        && (ledger.reports().isSending()
+            || any(
+                ledger.reports().all(), each -> each.isOfAttempt() && each.revision() > revision));
+  }
+
+  /**
+   * Returns when to look again if a finding may be the decline of an earlier try, and otherwise
+   * null. If the bank has declined payment A and accepted it again, a lookup can show the old
+   * status until the delay has passed. Nobody need have reported that first decline.
+   */
+  @Nullable Instant showsLastTryFrom(Fact found, Job job, LookupDelay delay) {
+    Ledger ledger = job.ledger();
+    Instant answeredAt = job.row.quietSince;
+    if (answeredAt == null
+        || !found.is(Fact.Kind.REJECTED)
+        || !any(ledger.operations().open(), each -> each.equals(found.reference()))) {
+      return null;
+    }
+    boolean mayHaveEarlierTry =
+        ledger.requests().all().size() > 1
+            || ledger.requests().mayHaveUnnamedDecline()
+            || any(ledger.reports().about(found.reference()), Fact::isRejection);
+    Instant from = answeredAt.plus(delay.bound().orElse(Duration.ZERO));
+    return mayHaveEarlierTry && at.isBefore(from) ? from : null;
   }
 
   /**
