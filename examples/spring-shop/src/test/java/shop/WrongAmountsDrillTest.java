@@ -6,10 +6,13 @@ import static dev.handofffence.Effect.YES;
 import static dev.handofffence.WorkState.CANCELED;
 import static java.time.ZoneOffset.UTC;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
+import com.stripe.StripeClient;
 import com.stripe.param.PaymentIntentCreateParams;
 import com.stripe.param.RefundCreateParams;
 import dev.handofffence.Evidence;
+import dev.handofffence.Outcome;
 import dev.handofffence.RetryPolicy;
 import dev.handofffence.Schedule;
 import dev.handofffence.Work;
@@ -22,6 +25,7 @@ import dev.handofffence.operator.FlowAdmin;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkView;
 import dev.handofffence.stripe.StripeAccount;
 import dev.handofffence.test.FakeStripe;
 import dev.handofffence.test.FakeStripe.Created;
@@ -37,8 +41,11 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.jooq.DSLContext;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -59,6 +66,7 @@ class WrongAmountsDrillTest {
   private static final AuditInfo AUDIT = AuditInfo.reason("wrong amounts");
   private static final String CARD = "pm_card_visa";
   private static final String DEBIT = "pm_usBankAccount_success";
+  private static final String PROVIDER_KEY = "metadata[fence_provider_key]";
   private static final long FACTOR = 100;
   private static final long SUBSCRIPTION_PRICE = 900;
   private static final long LEAST_WRONG_AMOUNT = SUBSCRIPTION_PRICE * FACTOR;
@@ -76,7 +84,8 @@ class WrongAmountsDrillTest {
   private FlowAdmin flow;
 
   @BeforeEach
-  void start(DataSource database) {
+  void start(DataSource database, DSLContext db) {
+    db.execute("delete from orders");
     shop =
         ShopInstance.start(
             "shop",
@@ -155,6 +164,109 @@ class WrongAmountsDrillTest {
             SUBSCRIPTION_PRICE,
             SUBSCRIPTION_PRICE);
     assertThat(stripe.refunds()).hasSize(3);
+  }
+
+  /** No lookup can finish these jobs, so only the last step does. */
+  @Test
+  void runbook_keepsNoWrongAmount_ofJobsThatStayUnknown() throws Exception {
+    stripe.storeServerErrors(params -> true);
+    UUID neverPaid = orders.create(1, CARD, 3_001 * FACTOR);
+    UUID paidBeforeTheVerdict = orders.create(1, CARD, 3_002 * FACTOR);
+    UUID paidAfterTheVerdict = orders.create(1, CARD, 3_003 * FACTOR);
+    worker.runDue();
+    stripe.storeServerErrors(params -> false);
+    UUID abandoned = orders.create(1, "pm_card_authenticationRequired", 3_004 * FACTOR);
+    worker.runDue();
+
+    flow.pause(FlowTarget.all(), AUDIT);
+    List<ShopOrder> wrongOrders = new ArrayList<>();
+    follow(
+        "Wrong amounts",
+        Map.of(
+            "Find the wrong orders and runs",
+            () -> wrongOrders.addAll(orders.list()),
+            "in your application",
+            () -> wrongOrders.forEach(order -> orders.cancel(order.id)),
+            "as new orders",
+            () -> wrongOrders.forEach(order -> orders.create(1, CARD, order.amountCents / FACTOR)),
+            "resume",
+            () -> flow.resume(FlowTarget.all(), AUDIT),
+            "the wrong jobs that stay `UNKNOWN`",
+            () -> {
+              worker.advance(Duration.ofDays(1));
+              stripe.forgetKeys();
+              assertThat(unknownJobs())
+                  .extracting(job -> UUID.fromString(job.key()))
+                  .containsExactlyInAnyOrder(
+                      neverPaid, paidBeforeTheVerdict, paidAfterTheVerdict, abandoned);
+              completeAtStripe(paidBeforeTheVerdict); // its webhook is lost
+              resolveUnknownJobs();
+              worker.advance(Duration.ofDays(30));
+              resolveUnknownJobs();
+            }));
+    assertThat(unknownJobs()).isEmpty();
+    assertThat(amountsKept()).containsExactlyInAnyOrder(3_001L, 3_002L, 3_003L, 3_004L);
+
+    deliver(stripe.update(completeAtStripe(paidAfterTheVerdict), "succeeded"));
+    worker.advance(Duration.ofDays(1));
+
+    assertThat(amountsKept()).containsExactlyInAnyOrder(3_001L, 3_002L, 3_003L, 3_004L);
+    assertThat(stripe.refunds())
+        .extracting(Created::amount)
+        .containsExactly(3_002 * FACTOR, 3_003 * FACTOR);
+    assertThat(stripe.payments())
+        .as("no wrong payment can still succeed")
+        .extracting(Created::status)
+        .containsOnly("succeeded", "canceled");
+    assertThat(orders.list())
+        .filteredOn(order -> order.canceled)
+        .extracting(order -> order.amountCents / FACTOR + " " + order.payment)
+        .containsExactlyInAnyOrder(
+            "3001 canceled", "3002 refunded", "3003 refunded", "3004 canceled");
+  }
+
+  private List<WorkView> unknownJobs() {
+    return operator.list(WorkFilter.all().effect(UNKNOWN), 100);
+  }
+
+  /** Acts on each job that needs attention, as "Suspended jobs" says for its reason. */
+  private void resolveUnknownJobs() {
+    for (WorkView job : unknownJobs().stream().filter(WorkView::needsAttention).toList()) {
+      Optional<String> payment =
+          stripe.payments().stream()
+              .filter(each -> job.providerKey().toString().equals(each.params().get(PROVIDER_KEY)))
+              .map(Created::id)
+              .findAny();
+      if (job.code().orElseThrow().equals("awaiting_outcome")) {
+        deliver(stripe.update(payment.orElseThrow(), "canceled"));
+      } else {
+        assertThat(job.code()).contains("not_found");
+        Evidence<String> verdict =
+            payment.isPresent()
+                ? Outcome.applied(payment.get(), payment.get())
+                : Evidence.ruledOut();
+        assertThat(operator.resolve(WorkFilter.byId(job.workId()), verdict, AUDIT).changed())
+            .isOne();
+      }
+    }
+    worker.runDue();
+  }
+
+  /** Completes a request that Stripe has answered with an error, and returns the payment's ID. */
+  private String completeAtStripe(UUID order) {
+    Work<Payments.Charge, String> job = queue.find(Payments.CHARGE, order.toString()).orElseThrow();
+    var payment =
+        PaymentIntentCreateParams.builder()
+            .setAmount(job.payload().cents())
+            .setCurrency("usd")
+            .setCustomer(job.payload().stripeCustomer())
+            .setPaymentMethod(job.payload().method())
+            .setConfirm(true)
+            .putMetadata("fence_provider_key", job.providerKey().toString())
+            .putMetadata("fence_contract", Payments.CHARGE.name())
+            .putMetadata("fence_scope", job.scope());
+    var client = StripeClient.builder().setApiKey("sk_test_1").setApiBase(stripe.url()).build();
+    return assertDoesNotThrow(() -> client.v1().paymentIntents().create(payment.build())).getId();
   }
 
   /** The amount identifies an order. Its two copies have reached every pair of stages. */
@@ -279,13 +391,17 @@ class WrongAmountsDrillTest {
     queue.schedule(Schedule.daily(billingTime, "UTC", RENEW.request("subscription", cents)));
   }
 
-  private void settleDebits() throws Exception {
+  private void settleDebits() {
     for (Created payment : stripe.payments()) {
       if (payment.status().equals("processing")) {
-        FakeStripe.Event event = stripe.update(payment.id(), "succeeded");
-        shop.client().webhook(event.body(), event.signature());
+        deliver(stripe.update(payment.id(), "succeeded"));
       }
     }
+  }
+
+  private void deliver(FakeStripe.Event event) {
+    var response = assertDoesNotThrow(() -> shop.client().webhook(event.body(), event.signature()));
+    assertThat(response.statusCode()).isEqualTo(200);
   }
 
   private List<Long> amountsKept() {
