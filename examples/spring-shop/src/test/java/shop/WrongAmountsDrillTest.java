@@ -113,6 +113,11 @@ class WrongAmountsDrillTest {
     storeSchedule(SUBSCRIPTION_PRICE * FACTOR);
     orders.create(1, CARD, 2_001 * FACTOR); // paid
     orders.create(1, DEBIT, 2_002 * FACTOR); // pending
+    UUID declined = orders.create(1, "pm_card_chargeDeclined", 2_005 * FACTOR);
+    UUID unwanted = orders.create(1, CARD, 2_006 * FACTOR);
+    worker.runDue();
+    orders.replace(declined, CARD);
+    orders.cancel(unwanted);
     worker.runDue();
     stripe.dropNextResponse();
     orders.create(1, CARD, 2_003 * FACTOR); // paid without an answer
@@ -135,6 +140,8 @@ class WrongAmountsDrillTest {
                   .forEach(wrongOrders::add);
               worker.enqueued(RENEW).forEach(run -> wrongRuns.add(run.key()));
             },
+            "Leave out those that are already canceled or replaced",
+            () -> wrongOrders.removeIf(order -> order.canceled),
             "in your application",
             () -> {
               wrongOrders.forEach(order -> orders.cancel(order.id));
@@ -161,9 +168,10 @@ class WrongAmountsDrillTest {
             2_002L,
             2_003L,
             2_004L,
+            2_005L,
             SUBSCRIPTION_PRICE,
             SUBSCRIPTION_PRICE);
-    assertThat(stripe.refunds()).hasSize(3);
+    assertThat(stripe.refunds()).hasSize(5);
   }
 
   /** No lookup can finish these jobs, so only the last step does. */

@@ -95,7 +95,7 @@ class AccountChangeDrillTest extends StripeFixture {
 
     follow(
         Map.of(
-            "Capture or release the open ones",
+            "Capture or release the open holds",
             () -> {
               run(CAPTURE, "captured", reference(HOLD, "captured"));
               run(CANCEL, "released", reference(HOLD, "released"));
