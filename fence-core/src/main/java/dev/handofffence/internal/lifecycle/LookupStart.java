@@ -49,7 +49,7 @@ public record LookupStart(Instant at, long revision, @Nullable String operation)
         found,
         each ->
             !(each.is(Fact.Kind.REJECTED) && overlapsAttempt(job.ledger()))
-                && showsLastTryFrom(each, job, delay) == null);
+                && !mayShowEarlierTry(each, job, delay));
   }
 
   /** Beside a success, a decline cannot cause a false "no", and may reveal a return. */
@@ -61,24 +61,23 @@ public record LookupStart(Instant at, long revision, @Nullable String operation)
   }
 
   /**
-   * Returns when to look again if a finding may be the decline of an earlier try, and otherwise
-   * null. If the bank has declined payment A and accepted it again, a lookup can show the old
-   * status until the delay has passed. Nobody need have reported that first decline.
+   * Whether a finding may be the decline of an earlier try. If the bank has declined payment A and
+   * accepted it again, a lookup can show the old status until the delay has passed. Nobody need
+   * have reported that first decline. The delay has not begun while a worker may still send.
    */
-  @Nullable Instant showsLastTryFrom(Fact found, Job job, LookupDelay delay) {
+  boolean mayShowEarlierTry(Fact found, Job job, LookupDelay delay) {
     Ledger ledger = job.ledger();
     Instant answeredAt = job.row.quietSince;
-    if (answeredAt == null
-        || !found.is(Fact.Kind.REJECTED)
-        || !any(ledger.operations().open(), each -> each.equals(found.reference()))) {
-      return null;
-    }
-    boolean mayHaveEarlierTry =
-        ledger.requests().all().size() > 1
+    boolean isTooSoon =
+        answeredAt == null
+            ? job.row.awaitedWorker != null
+            : at.isBefore(answeredAt.plus(delay.bound().orElse(Duration.ZERO)));
+    return isTooSoon
+        && found.is(Fact.Kind.REJECTED)
+        && any(ledger.operations().open(), each -> each.equals(found.reference()))
+        && (ledger.requests().all().size() > 1
             || ledger.requests().mayHaveUnnamedDecline()
-            || any(ledger.reports().about(found.reference()), Fact::isRejection);
-    Instant from = answeredAt.plus(delay.bound().orElse(Duration.ZERO));
-    return mayHaveEarlierTry && at.isBefore(from) ? from : null;
+            || any(ledger.reports().about(found.reference()), Fact::isRejection));
   }
 
   /**
