@@ -45,19 +45,11 @@ public record LookupStart(Instant at, long revision, @Nullable String operation)
    * declined operation up again, and a later lookup finds those that are true.
    */
   public List<Fact> withoutOldDeclines(List<Fact> found, Job job, LookupDelay delay) {
+    boolean isSending = job.ledger().reports().isSending();
     return only(
         found,
         each ->
-            !(each.is(Fact.Kind.REJECTED) && overlapsAttempt(job.ledger()))
-                && !mayShowEarlierTry(each, job, delay));
-  }
-
-  /** Beside a success, a decline cannot cause a false "no", and may reveal a return. */
-  private boolean overlapsAttempt(Ledger ledger) {
-    return !ledger.hasSuccess()
-        && (ledger.reports().isSending()
-            || any(
-                ledger.reports().all(), each -> each.isOfAttempt() && each.revision() > revision));
+            !(isSending && each.is(Fact.Kind.REJECTED)) && !mayShowEarlierTry(each, job, delay));
   }
 
   /**

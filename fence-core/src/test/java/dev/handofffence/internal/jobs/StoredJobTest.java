@@ -63,11 +63,11 @@ class StoredJobTest {
     apply(new Cause.Inconclusive(WORKER, read().now(), null));
     apply(ended(1, Exit.PENDING, "op_1"));
     failOver();
-    apply(new Cause.Reported(Fact.reported(Kind.REJECTED, Source.APPLICATION, "op_1", "no", null)));
+    Declaration bank = Declaration.of("bank", ProviderSafety.IDEMPOTENT, null, read().now());
+    Fact declined = Fact.reported(Kind.REJECTED, Source.RECONCILER, "op_1", "no", null);
+    apply(new Cause.Reported(declined.foundBy(bank)));
     Fact missed = Fact.reported(Kind.NOT_FOUND, Source.RECONCILER, null, null, null);
-    apply(
-        new Cause.Resolved(
-            missed.foundBy(Declaration.of("bank", ProviderSafety.IDEMPOTENT, null, read().now()))));
+    apply(new Cause.Resolved(missed.foundBy(bank)));
     assertThat(read().isFinished()).isTrue();
 
     apply(new Cause.Retry());
