@@ -319,7 +319,12 @@ from
       and durable.open_conflict.job_id = job.work_id
     )
     fetch next 1 rows only
-  ) as found;
+  ) as found
+where (
+  select 1 as one
+  from durable.open_conflict
+  fetch next 1 rows only
+) is not null;
 
 -- ConflictGroupSql.OPERATIONS
 select

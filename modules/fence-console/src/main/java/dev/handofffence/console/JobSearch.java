@@ -130,9 +130,14 @@ final class JobSearch {
     List<WorkView> jobs = new ArrayList<>();
     Set<Match> matches = EnumSet.noneOf(Match.class);
     Position position = start;
-    while (position.part() < parts.size() && jobs.size() < limit) {
+    int size = limit;
+    while (position.part() < parts.size() && jobs.size() < size) {
       Part part = parts.get(position.part());
-      int wanted = limit - jobs.size();
+      if (part.match() == Match.PREFIX && !jobs.isEmpty() && !matches.contains(Match.PREFIX)) {
+        // An exact match is usually the wanted job, so half a page of longer keys is enough.
+        size = Math.min(size, jobs.size() + limit / 2);
+      }
+      int wanted = size - jobs.size();
       SearchResult found =
           context.operator().search(part.filter(), wanted, position.before().orElse(null));
       for (WorkView job : found.jobs()) {

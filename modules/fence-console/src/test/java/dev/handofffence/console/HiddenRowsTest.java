@@ -52,6 +52,7 @@ class HiddenRowsTest {
     Screen first = search("order-101");
     Screen second = first.click("Next page");
     assertThat(first.keys()).startsWith("order-101", "by-reference", "order-101-again");
+    assertThat(first.keys()).as("the exact matches, and half a page of others").hasSize(3 + 12);
     assertThat(Stream.concat(first.keys().stream(), second.keys().stream()))
         .hasSize(33)
         .doesNotHaveDuplicates();

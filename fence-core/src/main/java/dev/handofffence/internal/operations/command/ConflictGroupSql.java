@@ -12,12 +12,14 @@ import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.selectOne;
 import static org.jooq.impl.DSL.when;
 
 import dev.handofffence.generated.enums.FactKind;
 import dev.handofffence.internal.operations.view.Views;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
+import dev.handofffence.internal.sql.Conditions;
 import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.Row;
@@ -137,7 +139,11 @@ final class ConflictGroupSql {
             .where(ConflictSql.isOfJob(SCOPE_KEYS.field(), WORK_IDS.field()))
             .limit(inline(1))
             .asTable("found");
-    return Statement.ofRows(select(conflict.fields()).from(JOBS.table(), lateral(conflict)));
+    return Statement.ofRows(
+        select(conflict.fields())
+            .from(JOBS.table(), lateral(conflict))
+            // Most stores have no open conflict, which saves the lookup for each job.
+            .where(Conditions.findsRow(selectOne().from(OPEN_CONFLICT))));
   }
 
   static ConflictGroups.Group group(Row row) {
