@@ -42,6 +42,8 @@ class AcceptanceStoriesTest {
         unkeyed: attempt pending, cancel -> state awaiting_outcome, effect unknown
         manual: attempt pending, failover, review, release -> refused outcome_pending
         manual: attempt pending, resolve rejected -> state failed, effect no
+        keyed: attempt retry_before_effect, attempt pending, resolve rejected a -> state awaiting_outcome
+        keyed: attempt retry_before_effect, attempt pending, resolve rejected a, resolve rejected -> state failed, effect no
         manual: attempt pending, resolve applied, correct ruled_out -> effect no
         """);
   }

@@ -2,10 +2,12 @@ package dev.handofffence.test.soak;
 
 import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
+import dev.handofffence.Outcome;
 import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.SuspendReason;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkRevision;
 import dev.handofffence.operator.WorkView;
@@ -118,7 +120,8 @@ final class Operator {
     }
     Optional<Effect> read =
         reader.readsNext() ? Optional.of(reader.read(order).work().effect()) : Optional.empty();
-    Evidence<String> finding = lookUp(order);
+    Evidence<String> finding =
+        awaitsNameInVain(order, job) ? Outcome.rejected("declined") : lookUp(order);
     CommandResult result = shop.operator().resolve(WorkFilter.byId(job.workId()), finding, AUDIT);
     note(order, "resolutions", finding, result);
     boolean wasUnknown = !result.refused().containsKey(Problem.NOT_AMBIGUOUS);
@@ -181,6 +184,14 @@ final class Operator {
           .filter(operation -> operation.reference.equals(reference))
           .forEach(operation -> order.tell(told -> told.withReversal(operation)));
     }
+  }
+
+  /** The runbook rejects such a job without a reference, which a random finding may never do. */
+  private static boolean awaitsNameInVain(Order order, WorkView job) {
+    return job.suspendReason().equals(Optional.of(SuspendReason.AWAITING_OUTCOME))
+        && !order.namesOperations
+        && !order.isPaid()
+        && !order.records.all().isEmpty();
   }
 
   /** Returns one of the true statements about an order. */
