@@ -157,7 +157,9 @@ where (
       durable.permit.state = cast('unknown' as durable.permit_state)
       and (
         durable.permit.report = cast('accepted' as durable.fact_kind)
-        or durable.permit.code = 'pending'
+        or durable.permit.code in (
+          'pending', 'pending_after_repeat'
+        )
       )
     )
   )

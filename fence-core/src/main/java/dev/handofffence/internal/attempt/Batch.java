@@ -290,6 +290,9 @@ final class Batch<P, R> {
       attempt.ending().set(Exits.retryExit(attempt, Optional.of(reason)), reason);
     } else {
       invoker.exits.applyExit(member.work(), contract, exit);
+      if (send.window().hasRepeatedRequest()) {
+        attempt.ending().noteRepeatedRequest();
+      }
     }
     attempt.ending().error().ifPresent(error -> invoker.log(attempt, error, refusal != null));
   }

@@ -60,6 +60,8 @@ final class Acknowledgments {
    * its refusal had: a bank rejects a file, and lists its transfers a day later. Only an operation
    * that was paid must then be this attempt's. A first call prefers one that was pending or paid,
    * so that a stray decline beside it cannot end the job.
+   *
+   * <p>A client that has repeated the attempt's request has made such an earlier call too.
    */
   private Optional<String> nameOf(int attempt) {
     List<Fact> earlier = only(reports, each -> isEarlierCall(each, attempt));
@@ -76,12 +78,17 @@ final class Acknowledgments {
       }
     }
     candidates.values().removeIf(about -> !appearedWith(attempt, about));
-    Predicate<Fact> isOwn = each -> earlier.isEmpty() ? !each.isRejection() : each.is(Kind.APPLIED);
+    boolean isFirstCall = earlier.isEmpty() && !any(reports, each -> wasRepeated(each, attempt));
+    Predicate<Fact> isOwn = each -> isFirstCall ? !each.isRejection() : each.is(Kind.APPLIED);
     return candidates.entrySet().stream()
         .filter(operation -> any(operation.getValue(), isOwn))
         .map(Map.Entry::getKey)
         .findFirst()
-        .or(() -> candidates.keySet().stream().filter(name -> earlier.isEmpty()).findFirst());
+        .or(() -> candidates.keySet().stream().filter(name -> isFirstCall).findFirst());
+  }
+
+  private static boolean wasRepeated(Fact report, int attempt) {
+    return report.generation() == attempt && Permit.PENDING_AFTER_REPEAT.equals(report.code());
   }
 
   private boolean isEarlierCall(Fact report, int attempt) {

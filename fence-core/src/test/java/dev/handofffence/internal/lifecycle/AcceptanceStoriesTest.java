@@ -42,6 +42,9 @@ class AcceptanceStoriesTest {
         unkeyed: attempt pending, cancel -> state awaiting_outcome, effect unknown
         manual: attempt pending, failover, review, release -> refused outcome_pending
         manual: attempt pending, resolve rejected -> state failed, effect no
+        idempotent: send, webhook rejected a, end pending code=pending_after_repeat -> state awaiting_outcome, effect unknown
+        keyed: attempt pending code=pending_after_repeat, webhook rejected a, webhook applied b -> state succeeded, conflicts none
+        keyed: attempt pending code=pending_after_repeat, webhook rejected a, resolve rejected -> state failed, effect no
         keyed: attempt retry_before_effect, attempt pending, resolve rejected a -> state awaiting_outcome
         keyed: attempt retry_before_effect, attempt pending, resolve rejected a, resolve rejected -> state failed, effect no
         manual: attempt pending, resolve applied, correct ruled_out -> effect no
