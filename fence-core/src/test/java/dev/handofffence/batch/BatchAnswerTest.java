@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.Effect;
 import dev.handofffence.Outcome;
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.SendCheck;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
@@ -44,6 +45,20 @@ class BatchAnswerTest extends BatchFixture {
     assertThat(store.database.queryValue("SELECT count(DISTINCT work_id) FROM durable.handoff"))
         .isEqualTo("20");
     assertThat(store.permits(payouts.find("7").workId())).doesNotContain(" ");
+  }
+
+  @Test
+  void fileThatIsAcknowledgedAfterARepeat_isMarkedForEachMember() {
+    enqueue(3);
+    bank.next.add(Mode.ACKNOWLEDGE);
+    bank.duringUpload = () -> SendCheck.current().begin();
+
+    settle();
+
+    assertThat(payouts.audit()).isEqualTo(Map.of("PENDING/UNKNOWN", 3L));
+    assertThat(
+            store.database.queryValue("SELECT string_agg(DISTINCT code, ' ') FROM durable.permit"))
+        .isEqualTo("pending_after_repeat");
   }
 
   @Test
