@@ -21,7 +21,10 @@ import org.postgresql.ds.PGSimpleDataSource;
  */
 final class ReleasedStore implements AutoCloseable {
 
-  /** Moves every stored time. It takes an interval. */
+  /**
+   * Moves the stored times by an interval. The buckets of the statistics stay, because they are
+   * keys, and one could be moved onto another.
+   */
   private static final String SHIFT =
       """
       DO $$ DECLARE t record; BEGIN
@@ -29,7 +32,7 @@ final class ReleasedStore implements AutoCloseable {
         FOR t IN SELECT c.oid::regclass AS name, string_agg(format('%%I = %%1$I + $1', attname), ', ') AS changes
                  FROM pg_class c JOIN pg_attribute ON attrelid = c.oid AND atttypid = 'timestamptz'::regtype
                  WHERE relnamespace = 'durable'::regnamespace AND relkind = 'r' AND attgenerated = ''
-                   AND relname NOT IN ('store', 'server_start') GROUP BY c.oid LOOP
+                   AND relname NOT IN ('store', 'server_start') AND attname <> 'bucket' GROUP BY c.oid LOOP
           EXECUTE format('UPDATE %%s SET %%s', t.name, t.changes) USING %s;
         END LOOP;
       END $$
