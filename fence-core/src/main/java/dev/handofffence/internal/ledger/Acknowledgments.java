@@ -88,7 +88,7 @@ final class Acknowledgments {
   }
 
   private static boolean wasRepeated(Fact report, int attempt) {
-    return report.generation() == attempt && Permit.PENDING_AFTER_REPEAT.equals(report.code());
+    return report.generation() == attempt && report.followsRepeat();
   }
 
   private boolean isEarlierCall(Fact report, int attempt) {
