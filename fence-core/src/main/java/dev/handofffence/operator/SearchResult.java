@@ -1,6 +1,5 @@
 package dev.handofffence.operator;
 
-import dev.handofffence.Provisional;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -22,7 +21,6 @@ public interface SearchResult {
    * {@return the enqueue time that the search has reached; empty if the search is complete} Older
    * jobs have not been searched yet.
    */
-  @Provisional
   default Optional<Instant> searchedBackTo() {
     // A job ID begins with 48 bits of milliseconds.
     return next().map(id -> Instant.ofEpochMilli(id.getMostSignificantBits() >>> 16));
