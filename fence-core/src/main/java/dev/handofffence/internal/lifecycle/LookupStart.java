@@ -5,9 +5,9 @@ import static dev.handofffence.internal.ledger.Lists.only;
 
 import dev.handofffence.LookupDelay;
 import dev.handofffence.Problem;
+import dev.handofffence.WorkState;
 import dev.handofffence.internal.ledger.Fact;
 import dev.handofffence.internal.ledger.Ledger;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
@@ -45,17 +45,18 @@ public record LookupStart(Instant at, long revision, @Nullable String operation)
    * declined operation up again, and a later lookup finds those that are true.
    */
   public List<Fact> withoutOldDeclines(List<Fact> found, Job job, LookupDelay delay) {
-    boolean isSending = job.ledger().reports().isSending();
+    boolean isRunning = job.row.is(WorkState.LEASED);
     return only(
         found,
         each ->
-            !(isSending && each.is(Fact.Kind.REJECTED)) && !mayShowEarlierTry(each, job, delay));
+            !(isRunning && each.is(Fact.Kind.REJECTED)) && !mayShowEarlierTry(each, job, delay));
   }
 
   /**
    * Whether a finding may be the decline of an earlier try. If the bank has declined payment A and
    * accepted it again, a lookup can show the old status until the delay has passed. Nobody need
-   * have reported that first decline. The delay has not begun while a worker may still send.
+   * have reported that first decline. The delay has not begun while a worker may still send, and an
+   * unbounded one never passes.
    */
   boolean mayShowEarlierTry(Fact found, Job job, LookupDelay delay) {
     Ledger ledger = job.ledger();
@@ -63,7 +64,7 @@ public record LookupStart(Instant at, long revision, @Nullable String operation)
     boolean isTooSoon =
         answeredAt == null
             ? job.row.awaitedWorker != null
-            : at.isBefore(answeredAt.plus(delay.bound().orElse(Duration.ZERO)));
+            : delay.bound().map(lag -> at.isBefore(answeredAt.plus(lag))).orElse(true);
     return isTooSoon
         && found.is(Fact.Kind.REJECTED)
         && any(ledger.operations().open(), each -> each.equals(found.reference()))
