@@ -308,6 +308,19 @@ class RuleTest {
     return new Event(at(millis), "suspended", 1, null, null);
   }
 
+  @ParameterizedTest
+  @CsvSource({"60, 1, false", "60, 0, true", "9, 1, true"})
+  void claimDuringADisabling_isValidOnlyIfThatEndsIt(
+      int millis, int generation, boolean isViolation) {
+    HistoryBuilder job =
+        finished("canceled")
+            .and(
+                new ScopeDisabled(at(9)),
+                new Event(at(millis), "disable_scope", generation, null, null));
+
+    assertThat(violates(Rule.DISABLED_SCOPE_IS_INACTIVE, job)).isEqualTo(isViolation);
+  }
+
   @Test
   void lookupAfterALoss_waitsOneLeaseFromTheFailover() {
     assertThat(earlyLookupsAfterALoss(ready("provider_keyed"), 599)).isNotEmpty();
