@@ -1,11 +1,13 @@
 package dev.handofffence.failover;
 
+import static dev.handofffence.ProviderSafety.IDEMPOTENT;
 import static dev.handofffence.failover.Merchant.AUDIT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
 import dev.handofffence.Problem;
+import dev.handofffence.Schedule;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.operator.FailoverAdmin;
 import dev.handofffence.operator.FailoverView;
@@ -20,6 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the pause of a simulated copy. {@link RestoredCopyTest} makes real ones. */
 class CopyTest {
@@ -47,9 +50,9 @@ class CopyTest {
           .atMost(Merchant.TIMEOUT)
           .untilAsserted(
               () -> assertThat(worker.health().problem()).contains(Problem.COPY_DETECTED));
-      assertThat(worker.health().toString()).contains(command);
+      assertThat(worker.health().toString()).contains(command, "crashed");
     }
-    assertThat(merchant.diagnoses()).contains(command);
+    assertThat(merchant.diagnoses()).contains(command, "crashed");
     assertThat(flow.pauses())
         .singleElement()
         .extracting(PauseView::reason)
@@ -144,6 +147,94 @@ class CopyTest {
     addWorkers("(600, false)");
 
     assertThat(failovers.pending()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void restoreUnderARunningWorker_sendsNothing(boolean detectsSnapshots) {
+    merchant.store.detectSnapshots(detectsSnapshots, AUDIT);
+    try (Link worker = new Link(merchant, database.pool(DurableDatabase.RUNTIME), "worker")) {
+      worker.cut();
+      database.execute(
+          "DELETE FROM durable.server_start; UPDATE durable.worker_commit SET commit_no = commit_no - 1000");
+      worker.restore();
+      await()
+          .atMost(Merchant.TIMEOUT)
+          .until(() -> failovers.list().stream().anyMatch(each -> each.kind() == Kind.LOST_COMMIT));
+    }
+
+    assertThat(chargesNextWeek()).isZero();
+    assertThat(failovers.list().getFirst().evidence().toString())
+        .contains("has lost commits")
+        .doesNotContain("crashed");
+    assertThat(flow.pauses().getFirst().reason()).contains("has lost commits");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    // minutes since runOnce, the job at that time, a copy
+    "7, unfinished, true",
+    "720, unfinished, true",
+    "720, schedule, true",
+    "4, unfinished, false",
+    "720, none, false"
+  })
+  void recoveredServerOfRunOnce_isACopyIfALaterCallCouldHaveRunAJob(
+      int minutes, String job, boolean isCopy) {
+    if (job.equals("schedule")) {
+      merchant.queue.schedule(
+          Schedule.every(Duration.ofDays(30), Merchant.contract(IDEMPOTENT).request("fee", "fee")));
+    }
+    merchant.run();
+    // The test's server has really kept running, which a hidden timeline cannot show.
+    database.execute(
+        """
+        UPDATE durable.worker_commit SET committed_at = now() - interval '%d minutes';
+        UPDATE durable.server SET timeline = NULL;
+        DELETE FROM durable.server_start
+        """
+            .formatted(minutes));
+    if (job.equals("unfinished")) {
+      database.executeWithoutTriggers("UPDATE durable.work SET enqueued_at = '2000-01-01'");
+    }
+
+    assertThat(chargesNextWeek() == 0).isEqualTo(isCopy);
+    assertThat(failovers.list()).hasSize(isCopy ? 1 : 0);
+  }
+
+  @Test
+  void runOnce_renewsItsRecordBeforeACrashWouldLookLikeASnapshot() {
+    merchant.run();
+    database.execute("UPDATE durable.worker_commit SET committed_at = now() - interval '2 minutes'");
+
+    merchant.run();
+
+    assertThat(
+            database.queryValue(
+                "SELECT committed_at > now() - interval '2 minutes' FROM durable.worker_commit"))
+        .isEqualTo("t");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    // the last commit after the postmaster's start, the stored timeline, a copy
+    "1 second, timeline, false",
+    "-1 second, timeline, true",
+    "1 second, NULL, true"
+  })
+  void recoveryUnderThePostmasterThatAWorkerHasUsed_isNoCopy(
+      String delay, String timeline, boolean isCopy) {
+    addWorkers("(600, false)");
+    database.execute(
+        """
+        INSERT INTO durable.worker_commit
+        SELECT worker_id, 1, pg_postmaster_start_time() + interval '%s', now(), 0, 'worker' FROM durable.worker;
+        UPDATE durable.server SET timeline = %s;
+        DELETE FROM durable.server_start
+        """
+            .formatted(delay, timeline));
+
+    assertThat(chargesNextWeek() == 0).isEqualTo(isCopy);
   }
 
   private void addWorkers(String values) {

@@ -39,6 +39,8 @@ class TimeLimitsTest {
     return Stream.of(
         arguments("mark_repeated_jobs", "min_replay_period" + INTERVAL_CONSTANT, MIN_REPLAY_PERIOD),
         arguments("register_run_once", "run_once_interval" + INTERVAL_CONSTANT, RUN_ONCE_INTERVAL),
+        arguments(
+            "ends_abruptly_before", "run_once_interval" + INTERVAL_CONSTANT, RUN_ONCE_INTERVAL),
         arguments("max_cooldown", "RETURN '(.+?)'", MAX_COOLDOWN),
         arguments("confirm_no_data_loss", LOCK_WAIT, OPERATOR_LOCK_TIMEOUT),
         arguments("erase_scope", LOCK_WAIT, OPERATOR_LOCK_TIMEOUT),
