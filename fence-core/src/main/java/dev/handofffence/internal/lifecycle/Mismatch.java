@@ -1,7 +1,9 @@
 package dev.handofffence.internal.lifecycle;
 
 import dev.handofffence.internal.ledger.Fact;
+import dev.handofffence.internal.ledger.Lists;
 import dev.handofffence.operator.WorkConflict;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -9,7 +11,7 @@ import java.util.Optional;
  * (protocol section 5). Each is stored once for an operation, as a note that opens a conflict. It
  * changes no effect, and a repeated report does not reopen an acknowledged conflict.
  */
-public enum Mismatch {
+enum Mismatch {
   LISTED_TWICE("report_lists_it_twice", WorkConflict.Kind.DUPLICATE_EFFECT),
   AMOUNT("report_has_another_amount", WorkConflict.Kind.AMOUNT_DIFFERS),
   RETURNED_AMOUNT("report_returns_another_amount", WorkConflict.Kind.AMOUNT_DIFFERS);
@@ -25,8 +27,15 @@ public enum Mismatch {
   }
 
   /** Returns the note about an operation. */
-  public Fact about(String reference) {
+  Fact about(String reference) {
     return Fact.reported(Fact.Kind.LISTED, Fact.Source.SETTLEMENT, reference, code, null);
+  }
+
+  /** Whether an earlier report, or one of the given notes, has noted this about an operation. */
+  boolean isNoted(String reference, Job job, List<Fact> notes) {
+    return Lists.any(
+        Lists.concat(job.facts.outcomes(), notes),
+        each -> in(each).equals(Optional.of(this)) && reference.equals(each.reference()));
   }
 
   /** Returns the mismatch that a fact notes, if it does. */

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.handofffence.Amount;
 import dev.handofffence.internal.lifecycle.Change;
+import dev.handofffence.internal.lifecycle.JobLines;
 import dev.handofffence.internal.operations.view.Views;
 import dev.handofffence.internal.operations.view.Views.SettlementResult.Recording;
 import dev.handofffence.internal.sql.Binds;

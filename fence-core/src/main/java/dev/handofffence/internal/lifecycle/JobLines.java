@@ -1,20 +1,13 @@
-package dev.handofffence.internal.operations.settlement;
+package dev.handofffence.internal.lifecycle;
 
 import dev.handofffence.Amount;
-import dev.handofffence.Evidence;
-import dev.handofffence.Outcome;
 import dev.handofffence.ProviderSafety;
-import dev.handofffence.internal.command.Report;
 import dev.handofffence.internal.ledger.Fact;
-import dev.handofffence.internal.lifecycle.Job;
-import dev.handofffence.internal.lifecycle.Mismatch;
-import dev.handofffence.internal.lifecycle.OperationLimit;
 import dev.handofffence.operator.SettlementLine;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -31,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param differing the lines with another amount than the job's
  * @param undecided the lines that bring money back, but are left to an operator
  */
-record JobLines(
+public record JobLines(
     List<SettlementLine> lines,
     @Nullable Amount expected,
     List<Fact> facts,
@@ -40,7 +33,7 @@ record JobLines(
     List<SettlementLine> differing,
     List<SettlementLine> undecided) {
 
-  static JobLines of(Job job, List<SettlementLine> lines, @Nullable Amount expected) {
+  public static JobLines of(Job job, List<SettlementLine> lines, @Nullable Amount expected) {
     List<Fact> notes = new ArrayList<>();
     // An address that is set twice is simply set.
     boolean canRepeat = job.policy().safety() == ProviderSafety.IDEMPOTENT;
@@ -72,8 +65,8 @@ record JobLines(
             .sorted(Comparator.comparing(line -> mayBeAFee(line, job, expected)))
             .flatMap(line ->
                 mayBeAFee(line, job, expected)
-                    ? disputed(line, "may_be_a_fee").stream()
-                    : Stream.of(undecided.contains(line) ? returnNote(line) : fact(line)))
+                    ? LineFacts.disputed(line, "may_be_a_fee").stream()
+                    : Stream.of(undecided.contains(line) ? returnNote(line) : LineFacts.of(line)))
             .toList();
     List<Fact> facts = new ArrayList<>(OperationLimit.admitted(job, outcomes));
     boolean exceedsLimit = facts.size() < outcomes.size();
@@ -117,23 +110,10 @@ record JobLines(
             .filter(each -> isApplied(each) && each.reference().equals(line.reference()))
             .flatMap(each -> each.amount().stream())
             .toList();
-    return (expected == null && paid.isEmpty() && !hasReversal(job, line.reference()))
+    return (expected == null && paid.isEmpty() && !job.hasReversal(line.reference()))
         || paid.stream().anyMatch(amount -> differs(line.amount(), amount))
-        || Stream.concat(job.facts().outcomes().stream(), notes.stream())
-            .anyMatch(fact ->
-                isNote(fact, Mismatch.AMOUNT.about(line.reference()))
-                    || isNote(fact, Mismatch.LISTED_TWICE.about(line.reference())));
-  }
-
-  private static boolean hasReversal(Job job, String reference) {
-    return job.facts().outcomes().stream()
-        .anyMatch(fact -> fact.is(Fact.Kind.REVERSED) && reference.equals(fact.reference()));
-  }
-
-  private static boolean isNote(Fact fact, Fact note) {
-    return fact.is(note.kind())
-        && Objects.equals(fact.code(), note.code())
-        && Objects.equals(fact.reference(), note.reference());
+        || Mismatch.AMOUNT.isNoted(line.reference(), job, notes)
+        || Mismatch.LISTED_TWICE.isNoted(line.reference(), job, notes);
   }
 
   private static Fact returnNote(SettlementLine line) {
@@ -147,17 +127,17 @@ record JobLines(
             || reported.get().value().abs().compareTo(expected.value().abs()) != 0);
   }
 
-  static boolean isApplied(SettlementLine line) {
+  private static boolean isApplied(SettlementLine line) {
     return !line.isPending() && !line.isOpposite() && line.rejectionCode().isEmpty();
   }
 
   /** Whether a line's amount counts. That of a rejection is often zero. */
-  static boolean movesMoney(SettlementLine line) {
+  public static boolean movesMoney(SettlementLine line) {
     return line.isReversed() || line.rejectionCode().isEmpty();
   }
 
   /** Leaves out each line that the provider's own ID shows to be a copy of an earlier one. */
-  static List<SettlementLine> withoutCopies(List<SettlementLine> lines) {
+  public static List<SettlementLine> withoutCopies(List<SettlementLine> lines) {
     if (lines.size() < 2) {
       return lines;
     }
@@ -166,7 +146,8 @@ record JobLines(
         .filter(line ->
             line.lineId().isEmpty()
                 || seen.add(
-                    List.of(line.lineId(), line.reference(), fact(line).kind(), line.amount())))
+                    List.of(
+                        line.lineId(), line.reference(), LineFacts.kindOf(line), line.amount())))
         .toList();
   }
 
@@ -174,29 +155,9 @@ record JobLines(
    * Returns the facts of a line without a job. Its amount has not been compared, so a reversal that
    * has one is kept as a disputed success, which gives a later job neither YES nor NO.
    */
-  static List<Fact> unmatchedFacts(SettlementLine line) {
+  public static List<Fact> unmatchedFacts(SettlementLine line) {
     return line.isReversed() && line.amount().isPresent()
-        ? disputed(line, line.rejectionCode().orElseThrow())
-        : List.of(fact(line));
-  }
-
-  /** Returns a disputed success, which keeps a job from sending, and asks an operator. */
-  private static List<Fact> disputed(SettlementLine line, String code) {
-    return List.of(
-        fact(SettlementLine.rejected(code, line.reference())),
-        fact(SettlementLine.applied(line.reference())));
-  }
-
-  private static Fact fact(SettlementLine line) {
-    if (line.isOpposite()) {
-      return returnNote(line);
-    } else if (line.isPending()) {
-      return Fact.reported(Fact.Kind.ACCEPTED, Fact.Source.SETTLEMENT).about(line.reference());
-    }
-    Evidence<Object> evidence =
-        line.rejectionCode()
-            .map(code -> line.isReversed() ? Outcome.reversed(code) : Outcome.rejected(code))
-            .orElse(Outcome.applied(null));
-    return Report.fact(Fact.Source.SETTLEMENT, line.reference(), evidence, null);
+        ? LineFacts.disputed(line, line.rejectionCode().orElseThrow())
+        : List.of(LineFacts.of(line));
   }
 }
