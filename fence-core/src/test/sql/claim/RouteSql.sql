@@ -60,8 +60,8 @@ where (
     where (
       durable.store.store_id = cast(:store_id as uuid)
       and durable.store.active_epoch = cast(:epoch as uuid)
-      and durable.store.schema_version >= 2
-      and durable.store.min_writer_version <= 2
+      and durable.store.schema_version >= 3
+      and durable.store.min_writer_version <= 3
     )
   ) is not null
 )

@@ -37,15 +37,17 @@ where (
   and durable.permit.scope_key = :scope_key
   and durable.permit.work_id = cast(:work_id as uuid)
   and durable.permit.lease_generation = :lease_generation
-  and (exists (select 1 as one
-  from durable.store
-  where (
-    durable.store.singleton
-    and durable.store.store_id = cast(:store_id as uuid)
-    and durable.store.active_epoch = cast(:epoch as uuid)
-    and durable.store.schema_version >= 2
-    and durable.store.min_writer_version <= 2
-  )))
+  and exists (
+    select 1 as one
+    from durable.store
+    where (
+      durable.store.singleton
+      and durable.store.store_id = cast(:store_id as uuid)
+      and durable.store.active_epoch = cast(:epoch as uuid)
+      and durable.store.schema_version >= 3
+      and durable.store.min_writer_version <= 3
+    )
+  )
 );
 
 -- TransactionOutcomeSql.READ_RECORDS

@@ -368,9 +368,11 @@ from
           and durable.work.work_id = job.work_id
         )
       )
-      and (exists (select 1 as one
-      from durable.latest_failover
-      where durable.latest_failover.failover_no > 0))
+      and exists (
+        select 1 as one
+        from durable.latest_failover
+        where durable.latest_failover.failover_no > 0
+      )
     )
     offset 0 rows
   ) as found;

@@ -805,8 +805,8 @@ select pg_catalog.set_config(
             where (
               durable.store.store_id = cast(:store_id as uuid)
               and durable.store.active_epoch = cast(:epoch as uuid)
-              and durable.store.schema_version >= 2
-              and durable.store.min_writer_version <= 2
+              and durable.store.schema_version >= 3
+              and durable.store.min_writer_version <= 3
             )
           ) is not null
           and bound.failover_no = (

@@ -311,15 +311,17 @@ with
       (durable.unmatched_outcome.scope_key = any (array [bound.scope_key]))
       and durable.unmatched_outcome.id = bound.id
       and ((durable.unmatched_outcome.check_at <= pg_catalog.clock_timestamp()) is true)
-      and (exists (select 1 as one
-      from durable.store
-      where (
-        durable.store.singleton
-        and durable.store.store_id = cast(:store_id as uuid)
-        and durable.store.active_epoch = cast(:epoch as uuid)
-        and durable.store.schema_version >= 2
-        and durable.store.min_writer_version <= 2
-      )))
+      and exists (
+        select 1 as one
+        from durable.store
+        where (
+          durable.store.singleton
+          and durable.store.store_id = cast(:store_id as uuid)
+          and durable.store.active_epoch = cast(:epoch as uuid)
+          and durable.store.schema_version >= 3
+          and durable.store.min_writer_version <= 3
+        )
+      )
     )
     returning durable.unmatched_outcome.scope_key, durable.unmatched_outcome.id, durable.unmatched_outcome.reference
   )

@@ -1,10 +1,12 @@
 -- FiringSql.CHECK_LAST_JOB
-select (exists (select 1 as one
-from durable.dispatch
-where (
-  durable.dispatch.scope_key = durable.schedule.scope_key
-  and durable.dispatch.work_id = durable.schedule.last_work_id
-))) as has_unfinished_job
+select exists (
+  select 1 as one
+  from durable.dispatch
+  where (
+    durable.dispatch.scope_key = durable.schedule.scope_key
+    and durable.dispatch.work_id = durable.schedule.last_work_id
+  )
+) as has_unfinished_job
 from durable.schedule
 where (
   durable.schedule.scope_key = :scope_key

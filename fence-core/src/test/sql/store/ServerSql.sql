@@ -16,19 +16,21 @@ select
       and durable.failover.is_copy
     )
   ) as unacknowledged_copy,
-  (exists (select 1 as one
-  from durable.failover
-  where (
-    durable.failover.failover_id > 0
-    and (
-      durable.failover.detected_at > (pg_catalog.clock_timestamp() + make_interval(secs => -60))
-      or (
-        durable.failover.sends_intact = false
-        and (
-          durable.failover.acknowledged_at is null
-          or durable.failover.detected_at > (pg_catalog.clock_timestamp() + make_interval(secs => -3600))
+  exists (
+    select 1 as one
+    from durable.failover
+    where (
+      durable.failover.failover_id > 0
+      and (
+        durable.failover.detected_at > (pg_catalog.clock_timestamp() + make_interval(secs => -60))
+        or (
+          durable.failover.sends_intact = false
+          and (
+            durable.failover.acknowledged_at is null
+            or durable.failover.detected_at > (pg_catalog.clock_timestamp() + make_interval(secs => -3600))
+          )
         )
       )
     )
-  ))) as expects_reviews
+  ) as expects_reviews
 from durable.server;

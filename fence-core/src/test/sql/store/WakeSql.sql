@@ -16,9 +16,11 @@ select
       as varchar
     )
   end
-where (exists (select 1 as one
-from durable.worker
-where durable.worker.idle_until > pg_catalog.statement_timestamp()));
+where exists (
+  select 1 as one
+  from durable.worker
+  where durable.worker.idle_until > pg_catalog.statement_timestamp()
+);
 
 -- WakeSql.UNLISTEN
 UNLISTEN durable_work;

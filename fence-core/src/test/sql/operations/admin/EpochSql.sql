@@ -41,8 +41,8 @@ with
       epoch_no = (durable.store.epoch_no + 1)
     where (
       durable.store.active_epoch = cast(:expected_epoch as uuid)
-      and durable.store.min_writer_version <= 2
-      and durable.store.schema_version >= 2
+      and durable.store.min_writer_version <= 3
+      and durable.store.schema_version >= 3
     )
     returning durable.store.epoch_no
   )
