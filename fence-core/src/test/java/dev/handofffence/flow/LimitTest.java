@@ -203,6 +203,33 @@ class LimitTest {
   }
 
   @Test
+  void override_changesOnlyWhatItNames() {
+    Provider bank =
+        Provider.named("bank")
+            .limit(Limit.concurrency(20).andRate(10, DAY))
+            .limitPerScope(Limit.concurrency(4).andRate(3, Duration.ofHours(1)));
+    flow.enqueue(contract().provider(bank), 1, "a");
+    flow.run(contract().provider(bank), OK);
+    FlowTarget all = FlowTarget.ofProvider("bank");
+
+    assertThat(override(all, Limit.concurrency(2))).isEqualTo(Limit.concurrency(2).andRate(10, DAY));
+    assertThat(override(all, Limit.rate(5, DAY))).isEqualTo(Limit.concurrency(2).andRate(5, DAY));
+    assertThat(override(all.inScope("a"), Limit.concurrency(1)))
+        .isEqualTo(Limit.concurrency(1).andRate(3, Duration.ofHours(1)));
+    assertThat(override(all, Limit.none())).isEqualTo(Limit.none());
+    assertThat(override(all, Limit.concurrency(3))).isEqualTo(Limit.concurrency(3));
+  }
+
+  private Limit override(FlowTarget target, Limit limit) {
+    flow.operator.flow().overrideLimit(target, limit, AUDIT);
+    return flow.provider("bank").stream()
+        .filter(each -> each.target().equals(target))
+        .findFirst()
+        .orElseThrow()
+        .limit();
+  }
+
+  @Test
   void contractWithoutProvider_canBeLimitedByAnOperator() {
     var contract = contract();
     flow.enqueue(contract, 3, "a");
