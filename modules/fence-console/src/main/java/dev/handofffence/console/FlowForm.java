@@ -162,7 +162,7 @@ record FlowForm(PageContext context) implements Submission {
         Plan.dangerous(
             "Set limit",
             "A limit that is too low delays payments, and jobs still fail at their deadlines. One that is too high can overload the provider. The override outlasts deployments.",
-            Layout.details(jobs, currentLimit(current), Layout.detail("New limit", limit)));
+            Layout.details(jobs, currentLimit(current), Layout.detail("Change to", limit)));
     List<String> loosened =
         current.map(provider -> loosened(provider.limit(), limit)).orElse(List.of());
     if (!loosened.isEmpty()) {
@@ -171,17 +171,13 @@ record FlowForm(PageContext context) implements Submission {
     return plan.boundTo(currentLimit(current));
   }
 
-  /** Says in which respects the new limit allows more than the old one. Zero means no limit. */
+  /** Says in which respects the new limit allows more than the old one. It keeps what it omits. */
   private static List<String> loosened(Limit old, Limit next) {
     List<String> sentences = new ArrayList<>();
-    if (old.maxConcurrency() > 0 && next.maxConcurrency() == 0) {
-      sentences.add("This removes the limit of " + old.maxConcurrency() + " concurrent jobs.");
-    } else if (old.maxConcurrency() > 0 && next.maxConcurrency() > old.maxConcurrency()) {
+    if (old.maxConcurrency() > 0 && next.maxConcurrency() > old.maxConcurrency()) {
       sentences.add("This raises the concurrency.");
     }
-    if (old.maxPerPeriod() > 0 && next.maxPerPeriod() == 0) {
-      sentences.add("This removes the rate limit.");
-    } else if (old.maxPerPeriod() > 0 && rate(next) > rate(old)) {
+    if (old.maxPerPeriod() > 0 && next.maxPerPeriod() > 0 && rate(next) > rate(old)) {
       sentences.add(
           String.format(
               Locale.ROOT, "This raises the rate by %,.0f%%.", 100 * (rate(next) / rate(old) - 1)));

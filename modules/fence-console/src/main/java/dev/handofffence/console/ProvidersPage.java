@@ -279,8 +279,8 @@ final class ProvidersPage {
         Html.of(
             """
             <label>Provider<select name="jobs" required><option value="">Choose…</option>{}</select></label>
-            {}<label>Concurrency<input type="number" name="concurrency" value="{}" min="1" placeholder="unlimited"></label>
-            <label>Rate<input type="number" name="rate" value="{}" min="1" placeholder="unlimited"></label>
+            {}<label>Concurrency<input type="number" name="concurrency" value="{}" min="1" placeholder="unchanged"></label>
+            <label>Rate<input type="number" name="rate" value="{}" min="1" placeholder="unchanged"></label>
             <label>Per<select name="seconds"><option value="">Choose…</option>{}</select></label>
             """,
             options("limit", PROVIDER_PREFIX, providers.stream().map(ProviderView::name)),

@@ -221,7 +221,8 @@ class TruthfulPagesTest {
 
     assertThat(
             page.press("Set limit", "jobs", "provider:bank", "rate", "300", "seconds", "60").text())
-        .contains("removes the limit of 2 concurrent jobs", "Current limit " + limit)
+        .contains("Current limit " + limit)
+        .doesNotContain("removes")
         .doesNotContain("raises");
     assertThat(
             page.press(
