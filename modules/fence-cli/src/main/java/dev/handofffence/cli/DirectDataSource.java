@@ -2,18 +2,37 @@ package dev.handofffence.cli;
 
 import java.io.IOException;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
  * A data source without a pool. It wraps a failure to connect in a {@link NotConnectedException},
  * so that callers can distinguish it from the failure of a statement.
+ *
+ * <p>Like psql, it gives each of several servers its own timeout and its own line of {@code
+ * ~/.pgpass}. The driver does neither.
  */
 final class DirectDataSource extends PGSimpleDataSource {
 
   private static final long serialVersionUID = 1L;
 
+  private final transient List<String> servers;
+
+  /** The index of the server that answered last, so that a silent one delays only one login. */
+  private volatile int first;
+
   private boolean switchesRole;
+
+  /** Creates a data source for the {@linkplain JdbcUrl#servers servers} of its URL. */
+  DirectDataSource(List<String> servers) {
+    this.servers = servers;
+  }
 
   /**
    * Makes new sessions switch to a role. The role is requested in the connection's startup options,
@@ -45,11 +64,31 @@ final class DirectDataSource extends PGSimpleDataSource {
   }
 
   private Connection connect() throws SQLException {
-    try {
-      return super.getConnection();
-    } catch (SQLException e) {
-      throw new NotConnectedException(e);
+    List<SQLException> failures = new ArrayList<>();
+    int start = first;
+    for (String kind : kindsOfServer()) {
+      for (int i = 0; i < servers.size(); i++) {
+        int index = (start + i) % servers.size();
+        try {
+          String url = getUrl() + servers.get(index) + "&targetServerType=" + kind;
+          Connection connection = DriverManager.getConnection(url, getUser(), getPassword());
+          first = index;
+          return connection;
+        } catch (SQLException e) {
+          failures.add(e);
+        }
+      }
     }
+    throw new NotConnectedException(failures, ClientKey.remedy(getSslKey()));
+  }
+
+  /** The driver would take any single server for a preferred one. */
+  private List<String> kindsOfServer() {
+    return switch (getTargetServerType()) {
+      case "preferPrimary" -> List.of("primary", "any");
+      case "preferSecondary", "preferSlave" -> List.of("secondary", "any");
+      case String kind -> List.of(kind);
+    };
   }
 
   /** The server is unreachable or has refused the login, which it can do with many SQLSTATEs. */
@@ -57,8 +96,13 @@ final class DirectDataSource extends PGSimpleDataSource {
 
     private static final long serialVersionUID = 1L;
 
-    private NotConnectedException(SQLException cause) {
-      super(describe(cause), cause.getSQLState(), cause);
+    private NotConnectedException(List<SQLException> failures, Optional<String> remedy) {
+      super(
+          Stream.concat(failures.stream().map(NotConnectedException::describe), remedy.stream())
+              .distinct()
+              .collect(Collectors.joining("\n")),
+          failures.getLast().getSQLState(),
+          failures.getLast());
     }
 
     /** For an unknown host or a timeout, the driver says only that the attempt failed. */

@@ -120,7 +120,10 @@ record LibpqSettings(Map<String, String> environment) {
     if (get("PGTARGETSESSIONATTRS").filter(kind -> !kind.equalsIgnoreCase("any")).isPresent()) {
       url = url.withDefault(PGProperty.TARGET_SERVER_TYPE, "primary");
     }
-    return withClientCertificate(withServerVerification(url));
+    url = withClientCertificate(withServerVerification(url));
+    return url.get(PGProperty.SSL_KEY).filter(ClientKey::isElliptic).isPresent()
+        ? url.withDefault(PGProperty.PEM_KEY_ALGORITHM, "EC")
+        : url;
   }
 
   private JdbcUrl withServerVerification(JdbcUrl given) {

@@ -3,13 +3,18 @@ package dev.handofffence.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.postgres.LocalPostgres;
+import dev.handofffence.store.WorkStore;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.KeyStore;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
@@ -25,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.postgresql.ds.PGSimpleDataSource;
 
 /**
  * Verifies that the CLI logs in only where psql would. The server's log is the judge. The server
@@ -42,17 +48,21 @@ class LibpqSettingsTest {
   @BeforeAll
   static void startServer() throws Exception {
     SERVER.initialize(LocalPostgres.Authentication.PASSWORD);
-    for (String name : List.of("localhost", "certified")) {
-      createCertificate(name);
-    }
+    createCertificate("localhost", "RSA");
+    createCertificate("certified", "RSA");
+    createCertificate("elliptic", "EC");
     Path data = SERVER.dataDirectory();
     for (String file : List.of("localhost.crt", "localhost.key", "certified.crt")) {
       Path copy = Files.copy(certificates.resolve(file), data.resolve(file));
       Files.setOwner(copy, Files.getOwner(data));
     }
+    Files.write(
+        data.resolve("certified.crt"),
+        Files.readAllBytes(certificates.resolve("elliptic.crt")),
+        StandardOpenOption.APPEND);
     Files.writeString(
         data.resolve("pg_hba.conf"),
-        "hostssl all certified 127.0.0.1/32 cert\nhost all all 127.0.0.1/32 password\n");
+        "hostssl all certified,elliptic 127.0.0.1/32 cert\nhost all all 127.0.0.1/32 password\n");
     SERVER.configure(
         Map.of(
             "fsync", "off",
@@ -64,7 +74,7 @@ class LibpqSettingsTest {
     SERVER.start();
     try (Connection connection = SERVER.dataSource("postgres", "postgres").getConnection();
         var statement = connection.createStatement()) {
-      statement.execute("CREATE ROLE certified LOGIN");
+      statement.execute("CREATE ROLE certified LOGIN; CREATE ROLE elliptic LOGIN");
     }
   }
 
@@ -78,7 +88,8 @@ class LibpqSettingsTest {
         "PGREQUIREAUTH=password PGCHANNELBINDING=prefer PGGSSENCMODE=disable PGSERVICE=",
         "PGSSLMINPROTOCOLVERSION=TLSv1.2 PGSSLCERTMODE=allow PGTARGETSESSIONATTRS=read-write",
         "PGHOST=127.0.0.1,localhost PGPORT=1,#",
-        "PGHOST=localhost,127.0.0.1"
+        "PGHOST=localhost,127.0.0.1",
+        "PGUSER=elliptic PGSSLMODE=require PGSSLCERT=%/elliptic.crt PGSSLKEY=%/elliptic.key"
       })
   void settingsThatTheServerMeets_logIn(String settings) {
     assertLogsIn(settings);
@@ -170,6 +181,59 @@ class LibpqSettingsTest {
     assertLogsIn("PGUSER=certified PGSSLMODE=require");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"RSA", "EC", "ENCRYPTED"})
+  void clientKeyThatTheDriverCannotRead_hasARemedy(String format) throws IOException {
+    writePem("other.key", format + " PRIVATE KEY", new byte[64]);
+
+    assertNoLogin(
+        "PGUSER=certified PGSSLMODE=require PGSSLCERT=%/certified.crt PGSSLKEY=%/other.key",
+        ExitCode.STORE_UNUSABLE, "openssl pkey");
+  }
+
+  @Test
+  void silentFirstServer_leavesTheSecondItsOwnTimeout() throws IOException {
+    // The socket completes connections, but never answers.
+    try (var silent = new ServerSocket(0, 50, InetAddress.getByName("127.0.0.1"))) {
+      assertLogsIn(
+          "PGHOST=127.0.0.1,localhost PGPORT=" + silent.getLocalPort() + ",# PGCONNECT_TIMEOUT=4");
+    }
+  }
+
+  @Test
+  void passwordFile_isReadForEachServer() throws IOException {
+    String lines = "localhost:%d:*:postgres:%s\n*:*:*:*:wrong\n".formatted(SERVER.port(), SERVER.password());
+    System.setProperty("org.postgresql.pgpassfile", Files.writeString(home.resolve("pgpass"), lines).toString());
+    try {
+      assertLogsIn("PGHOST=127.0.0.1,localhost PGPASSWORD=");
+    } finally {
+      System.clearProperty("org.postgresql.pgpassfile");
+    }
+  }
+
+  @Test
+  void severalServers_arePrintedInAUrlThatTheDoctorsAccept() throws SQLException {
+    try (Connection connection = SERVER.dataSource("postgres", "postgres").getConnection();
+        var statement = connection.createStatement()) {
+      statement.execute("CREATE DATABASE pair");
+    }
+    String printed =
+        run("PGHOST=localhost,127.0.0.1 PGDATABASE=pair", "init", "--single-role")
+            .out().lines().findFirst().orElseThrow().replace("spring.datasource.url=", "");
+    assertThat(printed).endsWith("targetServerType=primary&loadBalanceHosts=true&connectTimeout=3");
+
+    for (String url : List.of(printed, printed.replace("&loadBalanceHosts=true", ""))) {
+      PGSimpleDataSource application = new PGSimpleDataSource();
+      application.setUrl(url + "&user=postgres");
+      application.setPassword(SERVER.password());
+      String ofTheApi = WorkStore.of(application).diagnose(Duration.ofMinutes(1)).toString();
+      String ofTheCli = run("PGSSLMODE=prefer", "doctor", "--url", url).out();
+
+      assertThat(List.of(ofTheApi, ofTheCli))
+          .allMatch(text -> text.contains("silent first") != url.equals(printed));
+    }
+  }
+
   @Test
   void url_getsTheSameProtections() {
     String url = "--url=" + SERVER.jdbcUrl("postgres", "postgres");
@@ -233,14 +297,14 @@ class LibpqSettingsTest {
 
   /** In the settings, {@code %} is the directory of the certificates, and {@code #} the port. */
   private Shell.Result run(String settings, String... arguments) {
-    Map<String, String> environment = new HashMap<>();
+    Map<String, String> environment =
+        new HashMap<>(Map.of("PGPASSWORD", SERVER.password(), "HOME", home.toString()));
     String all = "PGHOST=localhost PGPORT=# PGUSER=postgres PGDATABASE=postgres " + settings;
     for (String setting : all.split(" ", -1)) {
       String[] pair = setting.split("=", 2);
       environment.put(
           pair[0], pair[1].replace("#", "" + SERVER.port()).replace("%", certificates.toString()));
     }
-    environment.putAll(Map.of("PGPASSWORD", SERVER.password(), "HOME", home.toString()));
     return Shell.run(environment, arguments);
   }
 
@@ -251,12 +315,12 @@ class LibpqSettingsTest {
   }
 
   /** Writes a self-signed NAME.crt and its NAME.key. */
-  private static void createCertificate(String name) throws Exception {
+  private static void createCertificate(String name, String algorithm) throws Exception {
     String password = "only-for-tests";
     Path file = certificates.resolve(name + ".p12");
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
-    command.addAll(List.of("-genkeypair", "-keyalg", "RSA", "-keysize", "2048", "-alias", name));
+    command.addAll(List.of("-genkeypair", "-keyalg", algorithm, "-alias", name));
     command.addAll(List.of("-dname", "CN=" + name, "-ext", "san=dns:" + name));
     command.addAll(List.of("-keystore", file.toString(), "-storepass", password));
     assertThat(new ProcessBuilder(command).start().waitFor()).isZero();

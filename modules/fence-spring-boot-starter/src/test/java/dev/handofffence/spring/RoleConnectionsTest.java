@@ -94,12 +94,35 @@ class RoleConnectionsTest {
   @ValueSource(
       strings = {
         "jdbc:postgresql:db",
-        "jdbc:postgresql://db1:5432,[::1]:5432/shop@eu",
+        "jdbc:postgresql://db1:5432,[::1]:5432/shop@eu?loadBalanceHosts=true",
         "jdbc:postgresql:///db?user=shop@project.iam&sslrootcert=file://a@b",
         "jdbc:aws-wrapper:postgresql://localhost/db"
       })
   void jdbcUrl_isAccepted(String url) {
     assertThat(database(new PGSimpleDataSource(), url).hasLocalStore()).isTrue();
+  }
+
+  @Test
+  void severalServersInAFixedOrder_areRefused() {
+    String url = "jdbc:postgresql://127.0.0.1:1,127.0.0.1:2/shop?targetServerType=primary";
+    PGSimpleDataSource simple = new PGSimpleDataSource();
+    simple.setUrl(url);
+    try (HikariDataSource pool = pool()) {
+      pool.setJdbcUrl(url);
+      for (Runnable setup :
+          new Runnable[] {
+            () -> database(pool, null),
+            () -> database(simple, null),
+            () -> database(new PGSimpleDataSource(), url)
+          }) {
+        assertThatThrownBy(setup::run)
+            .isInstanceOfSatisfying(
+                SetupException.class, e -> assertThat(e.fix()).contains("loadBalanceHosts=true"));
+      }
+
+      pool.addDataSourceProperty("loadBalanceHosts", true);
+      assertThat(database(pool, null).hasLocalStore()).isTrue();
+    }
   }
 
   /** Flyway logs the URL of a connection. */
