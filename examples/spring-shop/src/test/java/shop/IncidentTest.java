@@ -3,10 +3,10 @@ package shop;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.operator.DisplayStatus;
-import dev.handofffence.operator.ErrorGroup;
 import dev.handofffence.operator.WorkOperator;
-import dev.handofffence.operator.WorkStatistics;
 import dev.handofffence.postgres.LocalPostgres;
+import dev.handofffence.tools.ErrorGroup;
+import dev.handofffence.tools.WorkStatistics;
 import java.io.IOException;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -23,6 +23,7 @@ class IncidentTest {
 
       WorkStatistics day =
           WorkOperator.of(postgres.dataSource("postgres", "postgres"))
+              .tools()
               .statistics(WorkStatistics.Period.DAY);
       assertThat(day.errors()).extracting(ErrorGroup::code).contains("http_503", "http_401");
       assertThat(day.trend()).contains(WorkStatistics.Trend.GROWING);

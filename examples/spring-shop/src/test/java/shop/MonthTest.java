@@ -3,9 +3,9 @@ package shop;
 import static java.time.Duration.ofMinutes;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.operator.WorkStatistics;
 import dev.handofffence.test.FakeStripe.Created;
 import dev.handofffence.testing.Seed;
+import dev.handofffence.tools.WorkStatistics;
 import jakarta.mail.internet.MimeMessage;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -119,7 +119,8 @@ class MonthTest {
   /** No retry with a key can settle a transfer, which has none, or a charge that was canceled. */
   private static void checkDecisions(Month month) {
     assertThat(month.operator.conflicts()).isEmpty();
-    assertThat(month.operator.statistics(WorkStatistics.Period.HOUR).unfinished()).isEmpty();
+    assertThat(month.operator.tools().statistics(WorkStatistics.Period.HOUR).unfinished())
+        .isEmpty();
     assertThat(month.decisions)
         .allSatisfy(decision -> {
           assertThat(decision.contract()).isIn("transfer", "canceled charge-card");

@@ -2,6 +2,7 @@ package dev.handofffence.operator;
 
 import dev.handofffence.Provisional;
 import dev.handofffence.WorkState;
+import dev.handofffence.tools.WorkStatistics;
 
 /**
  * The state of a job as the console and the CLI present it. It is derived from the stored {@link

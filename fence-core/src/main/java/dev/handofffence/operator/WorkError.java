@@ -1,6 +1,7 @@
 package dev.handofffence.operator;
 
 import dev.handofffence.Provisional;
+import dev.handofffence.tools.PermitView;
 import java.time.Instant;
 
 /**

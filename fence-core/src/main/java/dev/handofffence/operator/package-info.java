@@ -4,6 +4,7 @@
  *
  * <p>Finding and listing jobs, the commands on jobs and the check of settlement reports are stable.
  * Most other types are {@link dev.handofffence.Provisional}, so a minor release may change them.
+ * Statistics and histories are in {@link dev.handofffence.tools}.
  *
  * <p>The package {@link dev.handofffence} says which interfaces applications may implement.
  */

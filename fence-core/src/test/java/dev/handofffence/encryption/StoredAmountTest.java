@@ -56,7 +56,8 @@ class StoredAmountTest {
 
     assertThat(amounts(store.operator())).isEqualTo(Map.of(one, euros(1999), two, euros(5)));
     WorkView job = store.operator().find(one).orElseThrow();
-    assertThat(store.operator().content(job).orElseThrow().labels()).isEqualTo(Map.of("x", "y"));
+    assertThat(store.operator().tools().content(job).orElseThrow().labels())
+        .isEqualTo(Map.of("x", "y"));
   }
 
   @Test

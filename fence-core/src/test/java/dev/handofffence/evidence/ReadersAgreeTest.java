@@ -34,7 +34,7 @@ class ReadersAgreeTest {
     String rows = shop.store.snapshotOf(shop.work(ORDER).workId());
 
     assertEveryReaderSays(NO);
-    assertThat(shop.store.operator().listInOrder(Store.SCOPE, "account", 1))
+    assertThat(shop.store.operator().tools().listInOrder(Store.SCOPE, "account", 1))
         .extracting(WorkView::effect)
         .containsExactly(NO);
     assertThat(shop.status(ORDER, "effect")).as("SQL cannot know yet").isEqualTo("UNKNOWN");
@@ -104,7 +104,7 @@ class ReadersAgreeTest {
     WorkView before = shop.view(ORDER);
     shop.run();
 
-    WorkView after = shop.store.operator().details(before).work();
+    WorkView after = shop.store.operator().tools().details(before).work();
 
     assertThat(before.effect()).isEqualTo(NO);
     assertThat(after.effect()).isEqualTo(Effect.YES);

@@ -22,7 +22,6 @@ import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.Consequence;
 import dev.handofffence.operator.FailoverView;
-import dev.handofffence.operator.NextStep;
 import dev.handofffence.operator.RecoveryTask;
 import dev.handofffence.operator.RecoveryTask.Kind;
 import dev.handofffence.operator.Settlement;
@@ -32,6 +31,7 @@ import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.SettlementResult;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.tools.NextStep;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.time.Duration;
@@ -409,7 +409,7 @@ class ReportReleaseTest {
         operator.resolve(WorkFilter.all().contract(Shop.CONTRACT), Evidence.ruledOut(), AUDIT);
 
     assertThat(result.refused()).containsEntry(Problem.RELEASE_REQUIRED, 2L);
-    assertThat(operator.nextStep(shop.view("lost"))).contains(NextStep.RELEASE);
+    assertThat(operator.tools().nextStep(shop.view("lost"))).contains(NextStep.RELEASE);
     assertThat(shop.view("lost").effect()).isEqualTo(Effect.UNKNOWN);
   }
 

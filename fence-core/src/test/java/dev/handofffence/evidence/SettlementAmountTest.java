@@ -76,7 +76,8 @@ class SettlementAmountTest {
     shop.attempt(ORDER);
     SettlementLine tenfold = applied(ORDER).amount(euros(10_000));
     shop.reconcile(false, tenfold);
-    assertThat(operator.conflictGroups().jobsInConflict(List.of(shop.view(ORDER)))).hasSize(1);
+    assertThat(operator.tools().conflictGroups().jobsInConflict(List.of(shop.view(ORDER))))
+        .hasSize(1);
     assertThat(operator.conflicts().get(0).reference()).contains(tenfold.reference());
     assertThat(operator.acknowledge(operator.conflicts().get(0), AUDIT)).isTrue();
 

@@ -244,7 +244,7 @@ class StatusReportTest {
     System.out.println(
         "COUNT " + members + " " + counted.statements() + " " + counted.roundTrips());
     assertThat(counted.statements()).isLessThan(members / 10 + 30);
-    assertThat(operator.counts())
+    assertThat(operator.tools().counts())
         .noneMatch(count -> count.state() == WorkState.SUSPENDED && count.count() > 0);
   }
 

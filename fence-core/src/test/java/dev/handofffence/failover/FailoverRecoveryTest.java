@@ -22,11 +22,11 @@ import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.Consequence;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.FailoverView.Kind;
-import dev.handofffence.operator.PermitView;
 import dev.handofffence.operator.Preview;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
+import dev.handofffence.tools.PermitView;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -383,7 +383,9 @@ class FailoverRecoveryTest {
 
   private List<Integer> leaseGenerations() {
     WorkView job = operator.list(WorkFilter.all(), 1).get(0);
-    return operator.details(job).permits().stream().map(PermitView::leaseGeneration).toList();
+    return operator.tools().details(job).permits().stream()
+        .map(PermitView::leaseGeneration)
+        .toList();
   }
 
   /** Simulates a failover by making the recorded WAL timeline differ from the server's. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.operator.OperatorFixture.Stage;
+import dev.handofffence.tools.WorkHistoryEntry;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;

@@ -14,6 +14,11 @@ import dev.handofffence.fixture.SqlProbe;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkRows;
 import dev.handofffence.operator.OperatorFixture.Stage;
+import dev.handofffence.tools.PermitView;
+import dev.handofffence.tools.ScopeState;
+import dev.handofffence.tools.ScopeView;
+import dev.handofffence.tools.WorkDetails;
+import dev.handofffence.tools.WorkHistoryEntry;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -130,7 +135,7 @@ class OperatorQueriesTest {
         .inScopes("'tenant-' || (1000 + n)")
         .write(1_001);
 
-    List<ScopeView> scopes = fixture.operator().scopes();
+    List<ScopeView> scopes = fixture.operator().tools().scopes();
 
     assertThat(scopes)
         .hasSize(1_001)
@@ -164,8 +169,8 @@ class OperatorQueriesTest {
 
     assertThat(
             Stream.<ThrowingCallable>of(
-                operator::counts,
-                operator::scopes,
+                operator.tools()::counts,
+                operator.tools()::scopes,
                 operator.workers()::list,
                 () -> operator.list(scopeFilter(), 1),
                 () -> operator.workers().drain(UUID.randomUUID(), AuditInfo.reason("test"))))
@@ -192,10 +197,10 @@ class OperatorQueriesTest {
     try (Store store = new Store()) {
       var contract = Store.testContract(ProviderSafety.IDEMPOTENT);
       store.queue().enqueueAndCommit(Store.request(contract));
-      assertThat(store.operator().hasSeveralScopes()).isFalse();
+      assertThat(store.operator().tools().hasSeveralScopes()).isFalse();
 
       store.queue().scope("another").enqueueAndCommit(Store.request(contract));
-      assertThat(store.operator().hasSeveralScopes()).isTrue();
+      assertThat(store.operator().tools().hasSeveralScopes()).isTrue();
     }
   }
 }

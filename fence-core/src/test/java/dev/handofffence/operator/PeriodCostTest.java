@@ -11,6 +11,7 @@ import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkRows;
 import dev.handofffence.testing.PostgresServer;
+import dev.handofffence.tools.AuditEntry;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -148,7 +149,7 @@ class PeriodCostTest {
 
     long before = buffers(session);
     List<AuditEntry> entries = new ArrayList<>();
-    operator.exportHistory(since, since.plus(Duration.ofDays(1)), entries::add);
+    operator.tools().exportHistory(since, since.plus(Duration.ofDays(1)), entries::add);
     assertThat(entries).extracting(AuditEntry::event).containsExactly("enqueued");
     assertThat(buffers(session) - before).isBetween(1L, (long) MAX_BUFFERS);
   }

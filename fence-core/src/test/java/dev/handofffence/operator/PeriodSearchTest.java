@@ -10,6 +10,8 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.fixture.WorkRows;
+import dev.handofffence.tools.AuditEntry;
+import dev.handofffence.tools.WorkHistoryEntry;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -96,10 +98,10 @@ class PeriodSearchTest {
   @Test
   void everyEvent_isExportedInExactlyItsPeriod() {
     for (WorkView job : changeJobs(1)) {
-      for (WorkHistoryEntry event : operator.details(job).history()) {
+      for (WorkHistoryEntry event : operator.tools().details(job).history()) {
         List<AuditEntry> entries = new ArrayList<>();
         Instant time = event.recordedAt();
-        operator.exportHistory(time, time.plus(1, ChronoUnit.MICROS), entries::add);
+        operator.tools().exportHistory(time, time.plus(1, ChronoUnit.MICROS), entries::add);
 
         assertThat(entries)
             .filteredOn(entry -> entry.job().map(AuditEntry.Job::key).orElse("").equals(job.key()))

@@ -175,7 +175,7 @@ class InvalidInputTest {
 
   @Test
   void roleForAnotherTask_errorNamesTheRoleOfEachTask() {
-    assertThatThrownBy(() -> WorkOperator.of(database.runtime()).counts())
+    assertThatThrownBy(() -> WorkOperator.of(database.runtime()).tools().counts())
         .hasMessageContainingAll("SQLSTATE 42501", "the operator role for WorkOperator")
         .hasMessageNotContaining("one store per database");
   }

@@ -61,7 +61,7 @@ public final class AcceptedOrders {
       Set<Effect> effects = new TreeSet<>();
       for (WorkView job : shop.operator.list(WorkFilter.all(), 100)) {
         if (job.key().endsWith(fate)) {
-          effects.add(shop.operator.details(job).work().effect());
+          effects.add(AnyRelease.current(shop.operator, job).effect());
         }
       }
       ChildJvm.print(fate + " " + effects);

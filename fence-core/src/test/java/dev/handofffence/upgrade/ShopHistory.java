@@ -16,7 +16,6 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.ChildJvm;
 import dev.handofffence.operator.FlowTarget;
-import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkView;
 import dev.handofffence.upgrade.Shop.Order;
@@ -156,7 +155,6 @@ public final class ShopHistory {
       String job = "job " + view.scope() + " " + view.key();
       Work<Order, Receipt> work =
           shop.queue.scope(view.scope()).find(contractOf(view), view.key()).orElseThrow();
-      WorkDetails details = shop.operator.details(view);
       add(
           lines,
           job + " is",
@@ -166,7 +164,7 @@ public final class ShopHistory {
           work.reference(),
           work.result());
       add(lines, job + " has", work.workId(), view.revision(), view.attempt(), view.orderingKey());
-      add(lines, job + " history", details.history().stream().map(entry -> entry.event()).toList());
+      add(lines, job + " history", AnyRelease.events(shop.operator, view));
       if (!work.isPurged()) {
         add(
             lines,
@@ -174,7 +172,7 @@ public final class ShopHistory {
             work.providerKey(),
             work.payload().equals(ORDER),
             new TreeMap<>(work.headers()));
-        add(lines, job + " shows", shop.operator.descriptions(List.of(view)).values());
+        add(lines, job + " shows", AnyRelease.descriptions(shop.operator, view).values());
       }
     }
     shop.operator

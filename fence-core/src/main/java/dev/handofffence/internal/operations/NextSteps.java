@@ -5,10 +5,10 @@ import dev.handofffence.Problem;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.DisplayStatus;
-import dev.handofffence.operator.NextStep;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
+import dev.handofffence.tools.NextStep;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 

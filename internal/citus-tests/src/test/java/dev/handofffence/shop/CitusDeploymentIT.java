@@ -165,7 +165,7 @@ class CitusDeploymentIT {
       assertNamesDataNode(() -> WorkQueue.of(DSL.using(source, SQLDialect.POSTGRES)));
       assertNamesDataNode(() -> queue.enqueueAndCommit(request));
       assertNamesDataNode(() -> queue.find(ChargeCard.CONTRACT, "order"));
-      assertNamesDataNode(() -> WorkOperator.of(source).counts());
+      assertNamesDataNode(() -> WorkOperator.of(source).tools().counts());
       Worker.Builder worker = Worker.builder(queue).register(shop.chargeCard.definition());
       assertThat(worker.runOnce(1, Duration.ofMinutes(5)).stoppedBy())
           .contains(Problem.CITUS_DATA_NODE);

@@ -7,10 +7,10 @@ import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
-import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
+import dev.handofffence.tools.WorkDetails;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -41,11 +41,11 @@ class CitusSearchIT {
 
     assertThat(operator.list(WorkFilter.all().labelValue("b"), 10)).containsExactly(job);
     assertThat(operator.list(WorkFilter.all().reference("po_b"), 10)).containsExactly(job);
-    assertThat(operator.findDetails(job.workId()).map(WorkDetails::work)).contains(job);
-    assertThat(operator.conflictGroups().jobsInConflict(all)).isEmpty();
+    assertThat(operator.tools().findDetails(job.workId()).map(WorkDetails::work)).contains(job);
+    assertThat(operator.tools().conflictGroups().jobsInConflict(all)).isEmpty();
 
     queue.scope("b").reportOutcome(PAYOUT, job.providerKey(), "po_b2", Outcome.applied("again"));
 
-    assertThat(operator.conflictGroups().jobsInConflict(all)).containsExactly(job.workId());
+    assertThat(operator.tools().conflictGroups().jobsInConflict(all)).containsExactly(job.workId());
   }
 }

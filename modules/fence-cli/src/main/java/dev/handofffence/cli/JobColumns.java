@@ -32,7 +32,7 @@ final class JobColumns {
   static Rows read(WorkOperator operator, List<WorkView> jobs, List<String> wanted) {
     List<String> needed = jobs.isEmpty() ? List.of() : wanted;
     Map<UUID, String> descriptions =
-        needed.contains("description") ? operator.descriptions(jobs) : Map.of();
+        needed.contains("description") ? operator.tools().descriptions(jobs) : Map.of();
     Map<UUID, String> references =
         needed.contains("reference") ? operator.references(jobs) : Map.of();
     Map<UUID, Amount> amounts =

@@ -2,10 +2,10 @@ package dev.handofffence.console;
 
 import dev.handofffence.Problem;
 import dev.handofffence.operator.CommandResult;
-import dev.handofffence.operator.RecordedCommand;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkRevision;
 import dev.handofffence.operator.WorkView;
+import dev.handofffence.tools.RecordedCommand;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package dev.handofffence.console;
 
-import dev.handofffence.operator.WorkStatistics.Bucket;
+import dev.handofffence.tools.WorkStatistics.Bucket;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@ package dev.handofffence.console;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
-import dev.handofffence.operator.RecordedCommand;
+import dev.handofffence.tools.RecordedCommand;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -131,6 +131,7 @@ record ConfirmationPage(PageContext context, Submission submission) {
   private List<RecordedCommand> changes() {
     return context
         .operator()
+        .tools()
         .commands(context.field("commandId"), Set.copyOf(Query.words(context.field(Plan.SCOPES))));
   }
 

@@ -2,10 +2,10 @@ package dev.handofffence.console;
 
 import dev.handofffence.Effect;
 import dev.handofffence.Problem;
-import dev.handofffence.operator.RecordedCommand;
 import dev.handofffence.operator.WorkConflict;
-import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.tools.RecordedCommand;
+import dev.handofffence.tools.WorkDetails;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;

@@ -1,8 +1,8 @@
 package dev.handofffence.console;
 
 import dev.handofffence.Problem;
-import dev.handofffence.operator.ConflictGroups;
-import dev.handofffence.operator.RecordedCommand;
+import dev.handofffence.tools.ConflictGroups;
+import dev.handofffence.tools.RecordedCommand;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;

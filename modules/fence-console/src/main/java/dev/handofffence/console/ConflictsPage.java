@@ -1,6 +1,6 @@
 package dev.handofffence.console;
 
-import dev.handofffence.operator.ConflictGroups;
+import dev.handofffence.tools.ConflictGroups;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +23,7 @@ record ConflictsPage(PageContext context) {
 
   /** Finds the group that the request names, unless all its conflicts are closed. */
   static Optional<ConflictGroups.Group> group(PageContext context) {
-    return context.operator().conflictGroups().list().stream()
+    return context.operator().tools().conflictGroups().list().stream()
         .filter(group -> group.id().equals(context.field("group")))
         .findAny();
   }

@@ -1,8 +1,8 @@
 package dev.handofffence.console;
 
 import dev.handofffence.operator.DisplayStatus;
-import dev.handofffence.operator.WorkCount;
-import dev.handofffence.operator.WorkStatistics;
+import dev.handofffence.tools.WorkCount;
+import dev.handofffence.tools.WorkStatistics;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -26,11 +26,12 @@ final class ContractsPage {
 
   ConsoleResponse show() {
     Map<String, List<WorkCount>> contracts =
-        context.operator().counts().stream()
+        context.operator().tools().counts().stream()
             .collect(Collectors.groupingBy(WorkCount::contract, TreeMap::new, Collectors.toList()));
     // A contract whose jobs have all succeeded has no counts, but still gets a row.
     context
         .operator()
+        .tools()
         .statistics(WorkStatistics.Period.HOUR)
         .contracts()
         .forEach(name -> contracts.putIfAbsent(name, List.of()));

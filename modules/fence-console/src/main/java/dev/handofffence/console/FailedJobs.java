@@ -1,10 +1,10 @@
 package dev.handofffence.console;
 
 import dev.handofffence.operator.DisplayStatus;
-import dev.handofffence.operator.ErrorGroup;
-import dev.handofffence.operator.WorkStatistics;
-import dev.handofffence.operator.WorkStatistics.Bucket;
-import dev.handofffence.operator.WorkStatistics.Period;
+import dev.handofffence.tools.ErrorGroup;
+import dev.handofffence.tools.WorkStatistics;
+import dev.handofffence.tools.WorkStatistics.Bucket;
+import dev.handofffence.tools.WorkStatistics.Period;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -51,7 +51,7 @@ final class FailedJobs {
   List<Html> warnings() {
     List<Html> warnings = new ArrayList<>();
     for (String name : suspects()) {
-      WorkStatistics own = context.operator().statistics(period, name);
+      WorkStatistics own = context.operator().tools().statistics(period, name);
       long failed = own.total(Bucket::declined);
       List<Bucket> buckets = own.buckets();
       // The bucket in which the half hour begins counts in full.

@@ -8,9 +8,9 @@ import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.PauseView;
 import dev.handofffence.operator.ProviderView;
-import dev.handofffence.operator.RecordedCommand;
-import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.tools.RecordedCommand;
+import dev.handofffence.tools.WorkCount;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -54,7 +54,7 @@ record FlowForm(PageContext context) implements Submission {
           };
       throw Refusal.ofState(ProvidersPage.name(target) + state);
     }
-    List<WorkCount> counts = context.operator().counts();
+    List<WorkCount> counts = context.operator().tools().counts();
     List<ProviderView> providers = providers(counts);
     Html jobs =
         Html.of(

@@ -5,8 +5,8 @@ import dev.handofffence.WorkState;
 import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.LookupView;
-import dev.handofffence.operator.StatusDescription;
 import dev.handofffence.operator.WorkView;
+import dev.handofffence.tools.StatusDescription;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -119,6 +119,7 @@ final class JobsTable {
     } else if (work.status() == DisplayStatus.RUNNING) {
       return context
           .operator()
+          .tools()
           .details(work)
           .runningAttempt()
           .map(Labels::running)

@@ -1,14 +1,14 @@
 package dev.handofffence.console;
 
 import dev.handofffence.Effect;
-import dev.handofffence.operator.ConflictGroups;
 import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.PauseView;
-import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkerView;
 import dev.handofffence.operator.WorkerView.State;
+import dev.handofffence.tools.ConflictGroups;
+import dev.handofffence.tools.WorkCount;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -41,7 +41,7 @@ final class NeedsAttentionPage {
   }
 
   ConsoleResponse show() {
-    List<WorkCount> counts = context.operator().counts();
+    List<WorkCount> counts = context.operator().tools().counts();
     addFailovers();
     addConflicts();
     addJobs(
@@ -190,7 +190,7 @@ final class NeedsAttentionPage {
   }
 
   private void addConflicts() {
-    List<ConflictGroups.Group> groups = context.operator().conflictGroups().list();
+    List<ConflictGroups.Group> groups = context.operator().tools().conflictGroups().list();
     addConflicts(
         "Conflicts",
         "A reported outcome contradicts the job's record.",

@@ -1,10 +1,10 @@
 package dev.handofffence.console;
 
 import dev.handofffence.operator.AuditInfo;
-import dev.handofffence.operator.ConflictGroups;
 import dev.handofffence.operator.ForeignOperation;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkView;
+import dev.handofffence.tools.ConflictGroups;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -31,7 +31,7 @@ record OpenConflict(
   /** Reads a page of a group, newest first. */
   static List<OpenConflict> read(
       PageContext context, ConflictGroups.Group group, Instant until, int offset, int limit) {
-    ConflictGroups groups = context.operator().conflictGroups();
+    ConflictGroups groups = context.operator().tools().conflictGroups();
     boolean showsScopes = context.showsScopes();
     return group.kind().isPresent()
         ? groups.conflicts(group.id(), until, offset, limit).stream()

@@ -1,7 +1,7 @@
 package dev.handofffence.console;
 
-import dev.handofffence.operator.OutcomeView;
-import dev.handofffence.operator.WorkDetails;
+import dev.handofffence.tools.OutcomeView;
+import dev.handofffence.tools.WorkDetails;
 import java.util.List;
 
 /** Shows what each source has reported about a job. No report is highlighted as the right one. */

@@ -1,14 +1,14 @@
 package dev.handofffence.console;
 
 import dev.handofffence.Problem;
-import dev.handofffence.operator.ConflictGroups;
 import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.FailoverView;
-import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkOperator;
-import dev.handofffence.operator.WorkStatistics;
 import dev.handofffence.operator.WorkerView.State;
+import dev.handofffence.tools.ConflictGroups;
+import dev.handofffence.tools.WorkCount;
+import dev.handofffence.tools.WorkStatistics;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -129,7 +129,9 @@ final class OverviewAlerts {
   private void addStoreProblems() {
     WorkOperator operator = context.operator();
     long conflicts =
-        operator.conflictGroups().list().stream().mapToLong(ConflictGroups.Group::count).sum();
+        operator.tools().conflictGroups().list().stream()
+            .mapToLong(ConflictGroups.Group::count)
+            .sum();
     if (conflicts > 0) {
       addUrgent(
           "A provider reported an outcome that contradicts a job's record",

@@ -4,10 +4,10 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.console.ConsoleUser.Permission;
 import dev.handofffence.operator.AuditInfo;
-import dev.handofffence.operator.WorkContent;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
 import dev.handofffence.store.WorkStore;
+import dev.handofffence.tools.WorkContent;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -68,12 +68,12 @@ record PageContext(
       return Optional.empty();
     }
     LOG.info("Console user {} read the data of job {}", userForLog(), work.workId());
-    return operator.content(work);
+    return operator.tools().content(work);
   }
 
   /** Reads the descriptions of jobs and logs the access. Empty if the user may not see them. */
   Map<UUID, String> descriptions(List<WorkView> jobs) {
-    Map<UUID, String> found = readsPayloads() ? operator.descriptions(jobs) : Map.of();
+    Map<UUID, String> found = readsPayloads() ? operator.tools().descriptions(jobs) : Map.of();
     if (!found.isEmpty()) {
       LOG.info("Console user {} read the descriptions of jobs {}", userForLog(), found.keySet());
     }
@@ -89,7 +89,7 @@ record PageContext(
    * queries the database, so call it once for a list instead of once for each row.
    */
   boolean showsScopes() {
-    return operator.hasSeveralScopes();
+    return operator.tools().hasSeveralScopes();
   }
 
   /** Prefixes a path with the path at which the console is mounted. */
@@ -119,7 +119,7 @@ record PageContext(
   /** Returns what renders the links of listed jobs, with a mark on those with an open conflict. */
   Function<WorkView, Html> links(List<WorkView> jobs) {
     Set<UUID> inConflict =
-        jobs.isEmpty() ? Set.of() : operator.conflictGroups().jobsInConflict(jobs);
+        jobs.isEmpty() ? Set.of() : operator.tools().conflictGroups().jobsInConflict(jobs);
     return job ->
         inConflict.contains(job.workId())
             ? Html.of("{} {}", link(job), Labels.badge("urgent", "open conflict"))

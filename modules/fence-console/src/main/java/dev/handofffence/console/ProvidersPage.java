@@ -6,8 +6,8 @@ import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.PauseView;
 import dev.handofffence.operator.ProviderView;
-import dev.handofffence.operator.StatusDescription;
-import dev.handofffence.operator.WorkCount;
+import dev.handofffence.tools.StatusDescription;
+import dev.handofffence.tools.WorkCount;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -53,7 +53,7 @@ final class ProvidersPage {
 
   ConsoleResponse show(int status, Html message) {
     List<PauseView> pauses = context.operator().flow().pauses();
-    List<WorkCount> counts = context.operator().counts();
+    List<WorkCount> counts = context.operator().tools().counts();
     Urgency urgency = Urgency.of(context);
     List<ProviderView> providers = providers(urgency, pauses, counts);
     List<Html> parts = new ArrayList<>(List.of(message));

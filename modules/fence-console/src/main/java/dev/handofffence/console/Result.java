@@ -1,7 +1,7 @@
 package dev.handofffence.console;
 
 import dev.handofffence.Problem;
-import dev.handofffence.operator.RecordedCommand;
+import dev.handofffence.tools.RecordedCommand;
 import java.time.Instant;
 import java.util.EnumMap;
 import java.util.LinkedHashMap;

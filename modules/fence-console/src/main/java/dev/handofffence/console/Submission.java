@@ -1,7 +1,7 @@
 package dev.handofffence.console;
 
 import dev.handofffence.Problem;
-import dev.handofffence.operator.RecordedCommand;
+import dev.handofffence.tools.RecordedCommand;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,9 +1,9 @@
 package dev.handofffence.console;
 
 import dev.handofffence.Effect;
-import dev.handofffence.operator.RecordedCommand;
-import dev.handofffence.operator.WorkDetails;
-import dev.handofffence.operator.WorkHistoryEntry;
+import dev.handofffence.tools.RecordedCommand;
+import dev.handofffence.tools.WorkDetails;
+import dev.handofffence.tools.WorkHistoryEntry;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -47,7 +47,7 @@ record Timeline(PageContext context, WorkDetails details) {
       return Map.of();
     }
     List<RecordedCommand> commands =
-        context.operator().commands(details.work()).stream()
+        context.operator().tools().commands(details.work()).stream()
             .filter(command -> command.kind().equals("reschedule"))
             .toList();
     Map<WorkHistoryEntry, Instant> times = new HashMap<>();

@@ -6,8 +6,8 @@ import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.ProviderView;
-import dev.handofffence.operator.WorkCount;
-import dev.handofffence.operator.WorkStatistics;
+import dev.handofffence.tools.WorkCount;
+import dev.handofffence.tools.WorkStatistics;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -32,7 +32,7 @@ record Urgency(WorkStatistics statistics, List<ProviderView> providers) {
 
   static Urgency of(PageContext context) {
     return new Urgency(
-        context.operator().statistics(WorkStatistics.Period.HOUR),
+        context.operator().tools().statistics(WorkStatistics.Period.HOUR),
         context.operator().flow().providers());
   }
 

@@ -8,8 +8,8 @@ import dev.handofffence.Schedule;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkRequest;
 import dev.handofffence.operator.AuditInfo;
-import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.tools.WorkCount;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.time.Instant;
@@ -117,7 +117,7 @@ class HiddenRowsTest {
     enqueue(CHARGE.request("plain", ""));
     console.advanceTime(Duration.ofMinutes(10));
 
-    List<WorkCount> groups = console.operator().counts();
+    List<WorkCount> groups = console.operator().tools().counts();
     List<String> found = new ArrayList<>();
     Pattern.compile("href=\"" + ConsoleFixture.BASE + "([^\"]*)\">1 job<")
         .matcher(console.open("/attention").html())

@@ -7,6 +7,8 @@ import dev.handofffence.operator.ScheduleAdmin;
 import dev.handofffence.operator.SettlementAdmin;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkerAdmin;
+import dev.handofffence.tools.ConflictGroups;
+import dev.handofffence.tools.OperatorTools;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -34,7 +36,9 @@ record ExceptionTranslation(Object target) implements InvocationHandler {
           SettlementAdmin.class,
           ScheduleAdmin.class,
           FailoverAdmin.class,
-          WorkerAdmin.class);
+          WorkerAdmin.class,
+          OperatorTools.class,
+          ConflictGroups.class);
 
   static <T> T around(Class<T> type, T target) {
     return proxy(type, target);

@@ -2,9 +2,9 @@ package dev.handofffence.spring;
 
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.DisplayStatus;
-import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkerView;
+import dev.handofffence.tools.WorkCount;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -47,7 +47,7 @@ final class FenceEndpoint {
       overview.put("worker", HealthMapper.details(HealthMapper.worst(localWorkers)));
     }
     if (operator != null) {
-      List<WorkCount> counts = operator.counts();
+      List<WorkCount> counts = operator.tools().counts();
       overview.put("overdue", summarize(counts, FenceEndpoint::isOverdue, "due"));
       overview.put("retrying", summarize(counts, FenceEndpoint::isRetrying, "count"));
       overview.put(

@@ -68,8 +68,11 @@ class EncryptionBeanTest {
 
       WorkOperator operator = context.getBean(WorkOperator.class);
       WorkView job = operator.list(WorkFilter.all(), 1).get(0);
-      assertThat(operator.content(job).orElseThrow().payload()).asString(UTF_8).isEqualTo("secret");
-      assertThatThrownBy(() -> WorkOperator.of(database).content(job).orElseThrow().payload())
+      assertThat(operator.tools().content(job).orElseThrow().payload())
+          .asString(UTF_8)
+          .isEqualTo("secret");
+      assertThatThrownBy(
+              () -> WorkOperator.of(database).tools().content(job).orElseThrow().payload())
           .hasMessageContaining("DUR435");
     }
   }

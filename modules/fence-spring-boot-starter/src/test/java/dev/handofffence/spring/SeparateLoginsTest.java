@@ -112,7 +112,7 @@ class SeparateLoginsTest {
     setLogin("owner", MIGRATOR);
 
     assertThat(advice()).contains("grant-roles.sql", former);
-    assertThat(WorkOperator.of(as(former)).counts()).isEmpty();
+    assertThat(WorkOperator.of(as(former)).tools().counts()).isEmpty();
   }
 
   @Test
@@ -124,7 +124,7 @@ class SeparateLoginsTest {
 
     var context = start();
 
-    assertThat(context.getBean(WorkOperator.class).counts()).isEmpty();
+    assertThat(context.getBean(WorkOperator.class).tools().counts()).isEmpty();
     var policy = RetentionPolicy.of(Duration.ofDays(1), Duration.ofDays(7));
     WorkStore.of(context.getBean(DataSource.class)).purge(policy, Duration.ZERO);
     assertRunsAJob(context);
@@ -144,8 +144,8 @@ class SeparateLoginsTest {
     settings.keySet().removeIf(name -> name.matches("fence.(dispatcher|operator).*"));
 
     assertThat(advice()).contains("fence.dispatcher.username");
-    assertThat(WorkOperator.of(as("fence_spring_viewer")).counts()).isEmpty();
-    assertThat(catchThrowable(() -> WorkOperator.of(as(database.username())).counts()))
+    assertThat(WorkOperator.of(as("fence_spring_viewer")).tools().counts()).isEmpty();
+    assertThat(catchThrowable(() -> WorkOperator.of(as(database.username())).tools().counts()))
         .hasMessageContaining("42501");
   }
 

@@ -9,9 +9,9 @@ import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.RecoveryTask;
 import dev.handofffence.operator.RecoveryTask.Kind;
 import dev.handofffence.operator.SearchResult;
-import dev.handofffence.operator.WorkCount;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.tools.WorkCount;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -54,7 +54,7 @@ final class RemainingTasks {
     Map<String, Long> suspended = new TreeMap<>();
     Map<String, Long> backlog = new TreeMap<>();
     Map<String, Long> pending = new TreeMap<>();
-    for (WorkCount jobs : operator.counts()) {
+    for (WorkCount jobs : operator.tools().counts()) {
       switch (jobs.status()) {
         case NEEDS_DECISION -> suspended.merge(jobs.contract(), jobs.count(), Long::sum);
         case BLOCKED, QUEUED, RUNNING, RETRYING, CHECKING ->

@@ -18,7 +18,7 @@ import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.ErrorSource;
 import dev.handofffence.operator.FailingCall;
-import dev.handofffence.operator.WorkCount;
+import dev.handofffence.tools.WorkCount;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

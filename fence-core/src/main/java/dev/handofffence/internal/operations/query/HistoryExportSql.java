@@ -31,7 +31,7 @@ import dev.handofffence.internal.sql.Conditions;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.ScopedSql;
-import dev.handofffence.operator.AuditEntry;
+import dev.handofffence.tools.AuditEntry;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,7 +2,7 @@ package dev.handofffence.test.soak;
 
 import dev.handofffence.Effect;
 import dev.handofffence.WorkState;
-import dev.handofffence.operator.WorkDetails;
+import dev.handofffence.tools.WorkDetails;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,7 +19,7 @@ record Reader(Shop shop) {
 
   /** Reads one job as the application and as an operator, and requires that both agree. */
   WorkDetails read(Order order) {
-    WorkDetails details = shop.operator().details(shop.oracle.job(order).orElseThrow());
+    WorkDetails details = shop.operator().tools().details(shop.oracle.job(order).orElseThrow());
     Effect found =
         shop.queue(order).find(order.deployment.contract(), order.key).orElseThrow().effect();
     shop.journal.count("reads before commands");

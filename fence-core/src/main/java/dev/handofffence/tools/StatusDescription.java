@@ -1,6 +1,9 @@
-package dev.handofffence.operator;
+package dev.handofffence.tools;
 
 import dev.handofffence.Provisional;
+import dev.handofffence.operator.FlowAdmin;
+import dev.handofffence.operator.FlowWait;
+import dev.handofffence.operator.WorkView;
 import java.time.Instant;
 import java.util.Optional;
 

@@ -1,4 +1,4 @@
-package dev.handofffence.operator;
+package dev.handofffence.tools;
 
 import dev.handofffence.Provisional;
 import java.time.Instant;

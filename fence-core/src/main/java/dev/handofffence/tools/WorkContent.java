@@ -1,7 +1,9 @@
-package dev.handofffence.operator;
+package dev.handofffence.tools;
 
 import dev.handofffence.Problem;
 import dev.handofffence.Provisional;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkView;
 import java.util.Map;
 import java.util.Optional;
 

@@ -1,6 +1,8 @@
-package dev.handofffence.operator;
+package dev.handofffence.tools;
 
 import dev.handofffence.Provisional;
+import dev.handofffence.operator.Consequence;
+import dev.handofffence.operator.Preview;
 import java.util.Optional;
 
 /** What a command on jobs risks. The console and the CLI show it to the operator. */

@@ -1,9 +1,14 @@
-package dev.handofffence.operator;
+package dev.handofffence.tools;
 
 import dev.handofffence.Effect;
 import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
+import dev.handofffence.operator.DisplayStatus;
+import dev.handofffence.operator.FlowWait;
+import dev.handofffence.operator.LookupView;
+import dev.handofffence.operator.SuspendReason;
+import dev.handofffence.operator.WorkView;
 import java.time.Instant;
 import java.util.Optional;
 

@@ -1,6 +1,8 @@
-package dev.handofffence.operator;
+package dev.handofffence.tools;
 
 import dev.handofffence.Provisional;
+import dev.handofffence.operator.PermitState;
+import dev.handofffence.operator.WorkView;
 import java.util.List;
 import java.util.Optional;
 

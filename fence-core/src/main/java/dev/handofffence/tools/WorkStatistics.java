@@ -1,6 +1,9 @@
-package dev.handofffence.operator;
+package dev.handofffence.tools;
 
 import dev.handofffence.Provisional;
+import dev.handofffence.operator.DisplayStatus;
+import dev.handofffence.operator.FailingCall;
+import dev.handofffence.operator.WorkView;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,10 @@
-package dev.handofffence.operator;
+package dev.handofffence.tools;
 
 import dev.handofffence.Provisional;
+import dev.handofffence.operator.ForeignOperation;
+import dev.handofffence.operator.WorkConflict;
+import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkView;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -9,7 +13,7 @@ import java.util.UUID;
 
 /**
  * Counts and lists the open conflicts by group, so that many of one kind do not hide another.
- * Created by {@link WorkOperator#conflictGroups}, whose settings and errors apply. Thread-safe.
+ * Created by {@link OperatorTools#conflictGroups}, whose settings and errors apply. Thread-safe.
  */
 @Provisional
 public interface ConflictGroups {

@@ -1,8 +1,8 @@
-package dev.handofffence.operator;
+package dev.handofffence.tools;
 
 import dev.handofffence.Provisional;
 
-/** What an operator should do about a job, as {@link WorkOperator#nextStep} decides it. */
+/** What an operator should do about a job, as {@link OperatorTools#nextStep} decides it. */
 @Provisional
 public enum NextStep {
   /** The effect is unknown, but the job continues by itself. */

@@ -1,6 +1,7 @@
-package dev.handofffence.operator;
+package dev.handofffence.tools;
 
 import dev.handofffence.Provisional;
+import dev.handofffence.operator.PermitState;
 import java.time.Instant;
 import java.util.Optional;
 

@@ -1,4 +1,4 @@
-package dev.handofffence.operator;
+package dev.handofffence.tools;
 
 import dev.handofffence.Provisional;
 import java.time.Instant;
@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * One entry of the store's history, as {@link WorkOperator#exportHistory} supplies it. It contains
+ * One entry of the store's history, as {@link OperatorTools#exportHistory} supplies it. It contains
  * no payload, result, description, label or exception message.
  *
  * <p>Immutable, and compared by value. {@code toString()} omits the values that may contain

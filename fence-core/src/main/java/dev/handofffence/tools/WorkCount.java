@@ -1,8 +1,10 @@
-package dev.handofffence.operator;
+package dev.handofffence.tools;
 
 import dev.handofffence.Effect;
 import dev.handofffence.Provisional;
 import dev.handofffence.WorkState;
+import dev.handofffence.operator.DisplayStatus;
+import dev.handofffence.operator.WorkView;
 import java.time.Duration;
 import java.util.Optional;
 
