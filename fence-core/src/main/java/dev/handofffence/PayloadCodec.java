@@ -27,13 +27,13 @@ package dev.handofffence;
  * <p>An operator can enter a result only if its type is {@code String}, because the console and the
  * CLI do not have your classes. Such a result is optional, and has no size limit.
  *
- * <h2>Upgrading Jackson</h2>
+ * <h2>Classes that were written for Jackson 2</h2>
  *
- * <p>The default JSON codec uses Jackson 3 as soon as it is on the class path. Jackson 3 would
- * ignore the annotations in {@code com.fasterxml.jackson.databind.annotation}, such as {@code
- * JsonNaming}, so the library refuses them. Enqueueing fails, queued jobs wait, and results are
- * dropped until you add the annotation of the same name from {@code
- * tools.jackson.databind.annotation}.
+ * <p>The default JSON codec uses Jackson 3, which would ignore the annotations in {@code
+ * com.fasterxml.jackson.databind.annotation}, such as {@code JsonNaming}. The library therefore
+ * refuses them, and also Jackson 2's own classes, such as its {@code JsonNode}. Enqueueing fails,
+ * queued jobs wait, and results are dropped until you use their successors from {@code
+ * tools.jackson.databind}.
  *
  * <p>A missing module or annotation jar can also change how a payload is read. A job then waits,
  * because a worker encodes each JSON payload again and compares it with the stored one. That cannot

@@ -56,7 +56,7 @@ final class PayloadFields {
           .filter(PayloadFields::writesUnnamedValues)
           .forEach(members::add);
     }
-    members.forEach(json::makeAccessible);
+    members.forEach(JsonCodec::makeAccessible);
     return List.copyOf(members);
   }
 

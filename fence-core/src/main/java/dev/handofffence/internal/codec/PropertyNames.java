@@ -99,7 +99,7 @@ final class PropertyNames {
           : Optional.empty();
     }
 
-    /** Follows section 8.8 of the JavaBeans specification, as both codecs do. */
+    /** Follows section 8.8 of the JavaBeans specification. */
     private static String decapitalize(String name) {
       return name.length() > 1 && Character.isUpperCase(name.charAt(1))
           ? name

@@ -67,18 +67,18 @@ final class ReadingCheck<T> {
   }
 
   /** Returns the error for a value that is not what was stored. It names no value. */
-  Optional<FenceException> refusal(String typeName, byte[] stored, T value) throws Exception {
+  Optional<FenceException> refusal(String typeName, byte[] stored, T value) {
     return difference(stored, value)
         .map(found -> "The payload's " + typeName + found.path + " " + found.kind.explanation)
         .map(message -> new FenceException(Problem.CONTRACT_UNAVAILABLE, message));
   }
 
   /** Returns the path of the property for which {@link #refusal} refuses the value. */
-  Optional<String> misreadPath(byte[] stored, T value) throws Exception {
+  Optional<String> misreadPath(byte[] stored, T value) {
     return difference(stored, value).map(Difference::path);
   }
 
-  private Optional<Difference> difference(byte[] stored, T value) throws Exception {
+  private Optional<Difference> difference(byte[] stored, T value) {
     if (Arrays.equals(stored, json.encode(value))) {
       return Optional.empty();
     }

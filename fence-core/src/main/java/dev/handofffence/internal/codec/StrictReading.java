@@ -1,6 +1,5 @@
 package dev.handofffence.internal.codec;
 
-import com.fasterxml.jackson.annotation.JsonFormat;
 import java.io.Serial;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -21,11 +20,11 @@ import tools.jackson.databind.deser.std.DelegatingDeserializer;
 import tools.jackson.databind.type.LogicalType;
 
 /**
- * Adds two checks to Jackson 3 that detect incompatible changes to a payload class. Beans must have
+ * Adds two checks to Jackson that detect incompatible changes to a payload class. Beans must have
  * all their required properties. Dates and similar JDK values, such as UUIDs, must be in the exact
  * format in which the payload codec writes them.
  */
-final class Jackson3StrictReading extends ValueDeserializerModifier {
+final class StrictReading extends ValueDeserializerModifier {
 
   @Serial private static final long serialVersionUID = 1L;
 
@@ -39,7 +38,7 @@ final class Jackson3StrictReading extends ValueDeserializerModifier {
    */
   private final transient Map<Class<?>, Class<?>> builtTypes = new ConcurrentHashMap<>();
 
-  Jackson3StrictReading(Function<Object, String> json) {
+  StrictReading(Function<Object, String> json) {
     this.json = json;
   }
 
@@ -63,7 +62,7 @@ final class Jackson3StrictReading extends ValueDeserializerModifier {
     if (deserializer instanceof BeanDeserializerBase && !description.getBeanClass().isRecord()) {
       Class<?> built =
           builtTypes.getOrDefault(description.getBeanClass(), description.getBeanClass());
-      return new Jackson3RequiredProperties(deserializer, built);
+      return new RequiredProperties(deserializer, built);
     }
     LogicalType kind = deserializer.logicalType();
     return kind == LogicalType.DateTime || kind == LogicalType.OtherScalar
@@ -71,7 +70,7 @@ final class Jackson3StrictReading extends ValueDeserializerModifier {
         : deserializer;
   }
 
-  /** Checks JDK enums too. Otherwise Jackson 3 would accept a number as a {@code Month}. */
+  /** Checks JDK enums too. Jackson would accept other texts than their names. */
   @Override
   public ValueDeserializer<?> modifyEnumDeserializer(
       DeserializationConfig config,
@@ -112,7 +111,7 @@ final class Jackson3StrictReading extends ValueDeserializerModifier {
       return property == null
               || property
                   .findPropertyFormat(context.getConfig(), handledType())
-                  .equals(JsonFormat.Value.empty())
+                  .equals(context.getDefaultPropertyFormat(handledType()))
           ? contextual
           : ((ScalarDeserializer) contextual).getDelegatee();
     }

@@ -10,23 +10,23 @@ import tools.jackson.databind.SerializationConfig;
 import tools.jackson.databind.ValueSerializer;
 import tools.jackson.databind.ser.ValueSerializerModifier;
 import tools.jackson.databind.ser.jdk.MapSerializer;
-import tools.jackson.databind.ser.std.StdDelegatingSerializer;
+import tools.jackson.databind.ser.std.StdConvertingSerializer;
 import tools.jackson.databind.type.CollectionType;
 import tools.jackson.databind.type.MapType;
 import tools.jackson.databind.util.StdConverter;
 
 /**
- * Makes Jackson 3 sort sets and maps with {@link CanonicalOrder} before it writes them. A job's
+ * Makes Jackson sort sets and maps with {@link CanonicalOrder} before it writes them. A job's
  * fingerprint is computed from the bytes of its payload, so equal payloads must have the same bytes
  * whatever their iteration order.
  */
-final class Jackson3Sorting extends ValueSerializerModifier {
+final class Sorting extends ValueSerializerModifier {
 
   @Serial private static final long serialVersionUID = 1L;
 
   private final transient CanonicalOrder order;
 
-  Jackson3Sorting(CanonicalOrder order) {
+  Sorting(CanonicalOrder order) {
     this.order = order;
   }
 
@@ -51,7 +51,6 @@ final class Jackson3Sorting extends ValueSerializerModifier {
   }
 
   /** Returns a serializer that sorts a value and then writes it as the target type. */
-  @SuppressWarnings("deprecation") // Jackson 3.0, used by Spring Boot 4.0, lacks the replacement
   private ValueSerializer<?> sorting(JavaType targetType, @Nullable ValueSerializer<?> serializer) {
     StdConverter<Object, Object> converter =
         new StdConverter<>() {
@@ -60,6 +59,6 @@ final class Jackson3Sorting extends ValueSerializerModifier {
             return order.sort(value);
           }
         };
-    return new StdDelegatingSerializer(converter, targetType, serializer, null);
+    return new StdConvertingSerializer(converter, targetType, serializer, null);
   }
 }

@@ -25,11 +25,11 @@ import tools.jackson.databind.introspect.AnnotatedParameter;
 import tools.jackson.databind.introspect.JacksonAnnotationIntrospector;
 
 /**
- * Tells Jackson 3 that every property is required, unless {@link OptionalFields} identifies it as
+ * Tells Jackson that every property is required, unless {@link OptionalFields} identifies it as
  * optional. It also refuses the annotations of Jackson 2 that Jackson 3 would ignore, because a
  * stored payload would then be read with other values.
  */
-final class Jackson3Introspector extends JacksonAnnotationIntrospector {
+final class PayloadIntrospector extends JacksonAnnotationIntrospector {
 
   @Serial private static final long serialVersionUID = 1L;
 
@@ -71,7 +71,7 @@ final class Jackson3Introspector extends JacksonAnnotationIntrospector {
             annotated instanceof AnnotatedMember member
                 ? member.getFullName()
                 : annotated.getName();
-        throw new IgnoredAnnotationException(
+        throw new UnsupportedValueException(
             ("Jackson 3 would ignore @%s on %s, so add @%s. If a tool generates the annotation,"
                     + " configure it for Jackson 3 (lombok.jacksonized.jacksonVersion in lombok.config, or useJackson3 in OpenAPI Generator)."
                     + " If you cannot change the class, supply a PayloadCodec")

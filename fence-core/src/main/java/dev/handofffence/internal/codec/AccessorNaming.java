@@ -9,8 +9,8 @@ import tools.jackson.databind.introspect.AnnotatedField;
 import tools.jackson.databind.introspect.AnnotatedMethod;
 import tools.jackson.databind.introspect.DefaultAccessorNamingStrategy;
 
-/** Applies {@link PropertyNames} to the fields, getters and setters that Jackson 3 finds. */
-final class Jackson3Naming extends DefaultAccessorNamingStrategy.Provider {
+/** Applies {@link PropertyNames} to the fields, getters and setters that Jackson finds. */
+final class AccessorNaming extends DefaultAccessorNamingStrategy.Provider {
 
   @Serial private static final long serialVersionUID = 1L;
 
@@ -18,7 +18,7 @@ final class Jackson3Naming extends DefaultAccessorNamingStrategy.Provider {
    * Passes no validator for names, so that {@code geteMail()} and {@code get_id()} are getters, as
    * in Jackson 2.
    */
-  Jackson3Naming() {
+  AccessorNaming() {
     super("set", "with", "get", "is", null);
   }
 

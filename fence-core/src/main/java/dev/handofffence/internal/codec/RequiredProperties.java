@@ -19,14 +19,14 @@ import tools.jackson.databind.introspect.BeanPropertyDefinition;
 import tools.jackson.databind.util.TokenBuffer;
 
 /**
- * Rejects a JSON object that lacks a required property of a bean. Jackson 3 checks this only for
+ * Rejects a JSON object that lacks a required property of a bean. Jackson checks this only for
  * the parameters of constructors and factory methods. This deserializer extends the check to
  * setters, fields and builders.
  *
  * <p>The codec omits a nullable Kotlin property whose value is null. If such a property is absent,
  * it is therefore read as null, and not as its default value.
  */
-final class Jackson3RequiredProperties extends DelegatingDeserializer {
+final class RequiredProperties extends DelegatingDeserializer {
 
   private final Class<?> valueType;
   private volatile @Nullable Properties properties;
@@ -34,14 +34,14 @@ final class Jackson3RequiredProperties extends DelegatingDeserializer {
   private record Properties(
       List<SettableBeanProperty> required, List<SettableBeanProperty> nullIfAbsent) {}
 
-  Jackson3RequiredProperties(ValueDeserializer<?> delegate, Class<?> valueType) {
+  RequiredProperties(ValueDeserializer<?> delegate, Class<?> valueType) {
     super(delegate);
     this.valueType = valueType;
   }
 
   @Override
   protected ValueDeserializer<?> newDelegatingInstance(ValueDeserializer<?> delegate) {
-    return new Jackson3RequiredProperties(delegate, valueType);
+    return new RequiredProperties(delegate, valueType);
   }
 
   @Override
@@ -95,7 +95,7 @@ final class Jackson3RequiredProperties extends DelegatingDeserializer {
       var all = context.introspectBeanDescription(type).findProperties();
       known =
           new Properties(
-              settable(all, Jackson3RequiredProperties::isRequired),
+              settable(all, RequiredProperties::isRequired),
               settable(all, property -> matches(property, KotlinProperties::isNullable)));
       properties = known;
     }
@@ -131,6 +131,6 @@ final class Jackson3RequiredProperties extends DelegatingDeserializer {
         && !matches(property, KotlinProperties::hasDefault)
         && Stream.of(property.getGetter(), property.getField(), property.getConstructorParameter())
             .filter(Objects::nonNull)
-            .noneMatch(Jackson3Introspector::isOptional);
+            .noneMatch(PayloadIntrospector::isOptional);
   }
 }
