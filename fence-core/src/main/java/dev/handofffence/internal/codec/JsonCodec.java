@@ -1,26 +1,20 @@
 package dev.handofffence.internal.codec;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonAnyGetter;
+import com.fasterxml.jackson.annotation.JsonAnySetter;
 import java.io.ByteArrayOutputStream;
-import java.io.Serial;
+import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Member;
 import java.math.BigDecimal;
-import java.text.FieldPosition;
-import java.time.Month;
-import java.time.Year;
 import java.util.ArrayList;
-import java.util.Date;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
-import java.lang.reflect.AnnotatedElement;
-import com.fasterxml.jackson.annotation.JsonAnyGetter;
-import com.fasterxml.jackson.annotation.JsonAnySetter;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -34,8 +28,6 @@ import tools.jackson.core.util.JsonGeneratorDelegate;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.MapperFeature;
-import tools.jackson.databind.SerializationContext;
-import tools.jackson.databind.ValueSerializer;
 import tools.jackson.databind.cfg.CoercionAction;
 import tools.jackson.databind.cfg.CoercionInputShape;
 import tools.jackson.databind.cfg.ConstructorDetector;
@@ -45,10 +37,8 @@ import tools.jackson.databind.introspect.BeanPropertyDefinition;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.jsonFormatVisitors.JsonFormatVisitorWrapper;
 import tools.jackson.databind.module.SimpleModule;
-import tools.jackson.databind.ser.std.ToStringSerializer;
 import tools.jackson.databind.type.LogicalType;
 import tools.jackson.databind.util.ClassUtil;
-import tools.jackson.databind.util.StdDateFormat;
 
 /**
  * Reads and writes canonical JSON: properties, sets and maps are written in a deterministic order.
@@ -129,7 +119,8 @@ final class JsonCodec<T> {
             config -> config.setCoercion(CoercionInputShape.Integer, CoercionAction.TryConvert))
         .withCoercionConfig( // the empty string is a valid URI
             LogicalType.OtherScalar,
-            config -> config.setCoercion(CoercionInputShape.EmptyString, CoercionAction.TryConvert));
+            config ->
+                config.setCoercion(CoercionInputShape.EmptyString, CoercionAction.TryConvert));
   }
 
   /** Lifts the parser's size limits so that every payload that was enqueued can be read. */

@@ -19,9 +19,9 @@ import tools.jackson.databind.introspect.BeanPropertyDefinition;
 import tools.jackson.databind.util.TokenBuffer;
 
 /**
- * Rejects a JSON object that lacks a required property of a bean. Jackson checks this only for
- * the parameters of constructors and factory methods. This deserializer extends the check to
- * setters, fields and builders.
+ * Rejects a JSON object that lacks a required property of a bean. Jackson checks this only for the
+ * parameters of constructors and factory methods. This deserializer extends the check to setters,
+ * fields and builders.
  *
  * <p>The codec omits a nullable Kotlin property whose value is null. If such a property is absent,
  * it is therefore read as null, and not as its default value.

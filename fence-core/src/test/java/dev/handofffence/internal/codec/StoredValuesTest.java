@@ -79,7 +79,10 @@ class StoredValuesTest {
           Row row = rows.get(i);
           String method = "value" + i;
           Callable<Object> value = () -> values.getMethod(method).invoke(null);
-          softly.assertThatCode(() -> check(row, value.call())).as("%s", row).doesNotThrowAnyException();
+          softly
+              .assertThatCode(() -> check(row, value.call()))
+              .as("%s", row)
+              .doesNotThrowAnyException();
         }
       });
     }
