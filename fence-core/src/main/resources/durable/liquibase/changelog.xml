@@ -67,4 +67,7 @@
   <changeSet id="V21" author="handoff-fence" dbms="postgresql">
     <sqlFile path="durable/migration/V21__schema_version_2.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
   </changeSet>
+  <changeSet id="V22" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V22__index_predicates.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  </changeSet>
 </databaseChangeLog>

@@ -3,6 +3,7 @@ package dev.handofffence.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.fixture.DurableDatabase;
+import java.util.ArrayList;
 import java.util.List;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
@@ -106,6 +107,50 @@ class CatalogRulesTest {
                 WHERE p.pronamespace = 'durable'::regnamespace AND c.relnamespace = p.pronamespace AND c.relkind <> 'c'
                 """))
         .isEmpty();
+  }
+
+  /**
+   * A predicate keeps other queries off its index only if the planner cannot prove it. PostgreSQL
+   * 19 tries that for every index. Older versions make most of those proofs when they look for a
+   * contradiction in a query.
+   */
+  @Test
+  void noPartOfAnIndexPredicate_followsFromAConstraint() {
+    List<String> proven = new ArrayList<>();
+    DSL.using(database.owner(), SQLDialect.POSTGRES)
+        .transaction(tx -> {
+          tx.dsl().execute("SET LOCAL constraint_exclusion = on");
+          var indexes =
+              tx.dsl()
+                  .fetch(
+                      """
+                      SELECT indexrelid::regclass::text, indrelid::regclass::text, pg_get_expr(indpred, indrelid, true)
+                      FROM pg_index JOIN pg_class c ON c.oid = indrelid
+                      WHERE c.relnamespace = 'durable'::regnamespace AND indpred IS NOT NULL
+                      """);
+          assertThat(indexes).hasSizeGreaterThan(30);
+          for (var index : indexes) {
+            for (String part : conjuncts(index.get(2, String.class))) {
+              String query = "EXPLAIN SELECT FROM %s WHERE NOT (%s)".formatted(index.get(1), part);
+              if (tx.dsl().fetch(query).getValues(0).toString().contains("Filter: false")) {
+                proven.add(index.get(0) + ": " + part);
+              }
+            }
+          }
+        });
+
+    assertThat(proven).isEmpty();
+  }
+
+  /** Splits a condition at each AND that is outside all parentheses. */
+  private static List<String> conjuncts(String condition) {
+    List<String> parts = new ArrayList<>();
+    int depth = 0;
+    for (String piece : condition.split(" AND ", -1)) {
+      parts.add(depth == 0 ? piece : parts.removeLast() + " AND " + piece);
+      depth += piece.chars().map(c -> c == '(' ? 1 : c == ')' ? -1 : 0).sum();
+    }
+    return parts;
   }
 
   private List<String> names(String query) {
