@@ -1,6 +1,6 @@
 -- A restore that a worker has proved pauses the store, and so does a snapshot of a store that uses runOnce. A server
--- that has kept running is no copy (protocol section 4).
-DO $$ BEGIN PERFORM durable.begin_migration(); END $$;
+-- that has kept running is no copy (protocol section 4). An override of one limit keeps the other.
+DO $$ BEGIN PERFORM durable.begin_migration('{durable.provider_state}'); END $$;
 SET LOCAL citus.enable_ddl_propagation = off;
 
 -- Records that runOnce is in use. Such a call claims jobs, but is gone by the time it could answer a failover. One row
@@ -200,3 +200,26 @@ BEGIN
     UPDATE durable.server SET review_at = NULL;
 END
 $$;
+
+-- Completes an override of only the concurrency or only the rate with the declared value of the other, which an
+-- operator's role cannot read.
+CREATE FUNCTION durable.complete_override() RETURNS trigger
+    LANGUAGE plpgsql SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+AS
+$$
+BEGIN
+    SELECT coalesce(NEW.concurrency, b.concurrency, 0), coalesce(NEW.rate, b.rate, 0),
+           coalesce(NEW.period, b.period, '0')
+    INTO NEW.concurrency, NEW.rate, NEW.period
+    FROM (SELECT) AS one LEFT JOIN durable.provider_bucket(NEW.provider, NEW.scope_key, now()) b ON true;
+    RETURN NEW;
+END
+$$;
+
+CREATE TRIGGER provider_state_override_trg
+    BEFORE UPDATE OF concurrency, rate ON durable.provider_state
+    FOR EACH ROW WHEN ((NEW.concurrency IS NULL) <> (NEW.rate IS NULL))
+    EXECUTE FUNCTION durable.complete_override();
+
+REVOKE ALL ON FUNCTION durable.complete_override FROM PUBLIC;
