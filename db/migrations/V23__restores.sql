@@ -175,7 +175,8 @@ $$;
 -- The latest failover explains the missing commit if it is later than known_failover and is still assumed to have lost
 -- sends. A restart does not, because one that loses commits is a restore. Otherwise the function adds a failover of the
 -- kind lost_commit, so that all jobs are paused and reviewed again.
-CREATE OR REPLACE FUNCTION durable.contradict(worker uuid, worker_name text, known_failover integer, survived_until timestamptz)
+CREATE OR REPLACE FUNCTION durable.contradict(worker uuid, worker_name text, known_failover integer,
+                                              survived_until timestamptz)
     RETURNS void
     LANGUAGE plpgsql
     SET search_path = pg_catalog, pg_temp

@@ -205,7 +205,8 @@ class CopyTest {
   @Test
   void runOnce_renewsItsRecordBeforeACrashWouldLookLikeASnapshot() {
     merchant.run();
-    database.execute("UPDATE durable.worker_commit SET committed_at = now() - interval '2 minutes'");
+    database.execute(
+        "UPDATE durable.worker_commit SET committed_at = now() - interval '2 minutes'");
 
     merchant.run();
 

@@ -7,10 +7,13 @@ import static dev.handofffence.operator.FailoverView.Answer.CONFIRMS;
 import static dev.handofffence.operator.FailoverView.Answer.CONTRADICTS;
 import static dev.handofffence.operator.FailoverView.Answer.NONE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
 import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.FailoverView.Kind;
+import dev.handofffence.operator.FlowTarget;
 import java.io.IOException;
 import java.nio.file.Files;
 import org.junit.jupiter.api.BeforeEach;
@@ -95,19 +98,22 @@ class StorageFailoverTest extends ReplicatedStore {
       awaitAnswers(CONFIRMS, NONE);
       sender.restore();
       awaitAnswers(CONFIRMS, CONTRADICTS);
-      awaitTrue(standby, "SELECT bool_and(failover_no = 1) IS NOT FALSE FROM durable.dispatch");
+      awaitTrue(standby, "SELECT bool_and(failover_no = 2) IS NOT FALSE FROM durable.dispatch");
       sql(
           standby,
           """
           UPDATE durable.failover SET detected_at = now() - interval '10 seconds';
           SELECT durable.conclude_failovers()
           """);
+      assertThat(merchant.operator.flow().resume(FlowTarget.all(), AUDIT)).as("was paused").isTrue();
       awaitIdle(standby);
     }
 
     assertThat(merchant.charges("ran")).containsOnly(1);
     assertThat(merchant.states("ran")).containsExactly(SUCCEEDED, SUCCEEDED, SUCCEEDED, SUSPENDED);
-    assertFailover(Kind.RESTART, false);
+    assertThat(merchant.operator.failovers().list())
+        .map(FailoverView::kind, FailoverView::isLossless)
+        .containsExactly(tuple(Kind.LOST_COMMIT, false), tuple(Kind.RESTART, false));
   }
 
   @Test

@@ -212,7 +212,8 @@ class LimitTest {
     flow.run(contract().provider(bank), OK);
     FlowTarget all = FlowTarget.ofProvider("bank");
 
-    assertThat(override(all, Limit.concurrency(2))).isEqualTo(Limit.concurrency(2).andRate(10, DAY));
+    assertThat(override(all, Limit.concurrency(2)))
+        .isEqualTo(Limit.concurrency(2).andRate(10, DAY));
     assertThat(override(all, Limit.rate(5, DAY))).isEqualTo(Limit.concurrency(2).andRate(5, DAY));
     assertThat(override(all.inScope("a"), Limit.concurrency(1)))
         .isEqualTo(Limit.concurrency(1).andRate(3, Duration.ofHours(1)));

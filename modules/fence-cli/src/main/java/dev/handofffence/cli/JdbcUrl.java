@@ -41,7 +41,8 @@ record JdbcUrl(String address, Map<String, String> parameters) {
     String[] hosts = get(PGProperty.PG_HOST).orElse("").split(",", -1);
     String[] ports = get(PGProperty.PG_PORT).orElse("").split(",", -1);
     return IntStream.range(0, Math.min(hosts.length, ports.length))
-        .mapToObj(i -> "&host=" + URLEncoder.encode(hosts[i], StandardCharsets.UTF_8) + "&port=" + ports[i])
+        .mapToObj(i ->
+            "&host=" + URLEncoder.encode(hosts[i], StandardCharsets.UTF_8) + "&port=" + ports[i])
         .toList();
   }
 

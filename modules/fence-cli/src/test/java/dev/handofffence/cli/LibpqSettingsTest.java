@@ -194,7 +194,7 @@ class LibpqSettingsTest {
   @Test
   void silentFirstServer_leavesTheSecondItsOwnTimeout() throws IOException {
     // The socket completes connections, but never answers.
-    try (var silent = new ServerSocket(0, 50, InetAddress.getByName("127.0.0.1"))) {
+    try (var silent = new ServerSocket(0, 50, InetAddress.ofLiteral("127.0.0.1"))) {
       assertLogsIn(
           "PGHOST=127.0.0.1,localhost PGPORT=" + silent.getLocalPort() + ",# PGCONNECT_TIMEOUT=4");
     }
@@ -202,8 +202,10 @@ class LibpqSettingsTest {
 
   @Test
   void passwordFile_isReadForEachServer() throws IOException {
-    String lines = "localhost:%d:*:postgres:%s\n*:*:*:*:wrong\n".formatted(SERVER.port(), SERVER.password());
-    System.setProperty("org.postgresql.pgpassfile", Files.writeString(home.resolve("pgpass"), lines).toString());
+    String lines =
+        "localhost:%d:*:postgres:%s\n*:*:*:*:wrong\n".formatted(SERVER.port(), SERVER.password());
+    System.setProperty(
+        "org.postgresql.pgpassfile", Files.writeString(home.resolve("pgpass"), lines).toString());
     try {
       assertLogsIn("PGHOST=127.0.0.1,localhost PGPASSWORD=");
     } finally {
@@ -219,7 +221,11 @@ class LibpqSettingsTest {
     }
     String printed =
         run("PGHOST=localhost,127.0.0.1 PGDATABASE=pair", "init", "--single-role")
-            .out().lines().findFirst().orElseThrow().replace("spring.datasource.url=", "");
+            .out()
+            .lines()
+            .findFirst()
+            .orElseThrow()
+            .replace("spring.datasource.url=", "");
     assertThat(printed).endsWith("targetServerType=primary&loadBalanceHosts=true&connectTimeout=3");
 
     for (String url : List.of(printed, printed.replace("&loadBalanceHosts=true", ""))) {
