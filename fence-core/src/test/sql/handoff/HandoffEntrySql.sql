@@ -82,8 +82,19 @@ SAVEPOINT durable_cb;
 -- HandoffEntrySql.CONFIGURE_AND_ENTER[7]
 with
   recorded as (
-    insert into durable.handoff (scope_key, work_id, lease_generation, handoff_id)
-    select :scope_key, cast(:work_id as uuid), :lease_generation, :handoff_id
+    insert into durable.handoff (
+      scope_key,
+      work_id,
+      lease_generation,
+      handoff_id,
+      awaits_file
+    )
+    select
+      :scope_key,
+      cast(:work_id as uuid),
+      :lease_generation,
+      :handoff_id,
+      :awaits_file
     returning 1
   )
 select pg_catalog.set_config('durable.handoff', :mark, true) as mark;

@@ -63,8 +63,19 @@ select
   end as locks;
 
 -- ShortEntrySql.LOCK_AND_RECORD
-insert into durable.handoff (scope_key, work_id, lease_generation, handoff_id)
-select durable.dispatch.scope_key, durable.dispatch.work_id, durable.dispatch.lease_generation, :handoff_id
+insert into durable.handoff (
+  scope_key,
+  work_id,
+  lease_generation,
+  handoff_id,
+  awaits_file
+)
+select
+  durable.dispatch.scope_key,
+  durable.dispatch.work_id,
+  durable.dispatch.lease_generation,
+  :handoff_id,
+  :awaits_file
 from durable.dispatch
 where (
   durable.dispatch.scope_key = :scope_key

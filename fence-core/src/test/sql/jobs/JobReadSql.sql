@@ -34,7 +34,8 @@ select
   found.enqueue_failover_no,
   found.blocked,
   found.ordering_position,
-  found.ordering_key
+  found.ordering_key,
+  found.lookup_ruled_out
 from
   unnest(cast(
     :job_scope_key
@@ -79,7 +80,8 @@ from
       durable.dispatch.enqueue_failover_no,
       durable.dispatch.blocked,
       durable.dispatch.ordering_position,
-      durable.dispatch.ordering_key
+      durable.dispatch.ordering_key,
+      durable.dispatch.lookup_ruled_out
     from durable.dispatch
     where (
       durable.dispatch.scope_key = job.scope_key
@@ -269,6 +271,7 @@ from
           durable.handoff.scope_key = job.scope_key
           and durable.handoff.work_id = job.work_id
           and durable.handoff.lease_generation = durable.permit.lease_generation
+          and not (durable.handoff.awaits_file)
         )
         fetch next 1 rows only
       ) is not null) as handed_off

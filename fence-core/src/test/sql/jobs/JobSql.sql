@@ -138,6 +138,7 @@ select cast(
           durable.handoff.scope_key = bound.scope_key
           and durable.handoff.work_id = bound.work_id
           and durable.handoff.lease_generation = bound.lease_generation
+          and not (durable.handoff.awaits_file)
         )
         fetch next 1 rows only
       ) as h

@@ -67,6 +67,9 @@
   <changeSet id="V21" author="handoff-fence" dbms="postgresql">
     <sqlFile path="durable/migration/V21__schema_version_2.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
   </changeSet>
+  <changeSet id="V27" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V27__files.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  </changeSet>
   <changeSet id="V30" author="handoff-fence" dbms="postgresql">
     <sqlFile path="durable/migration/V30__schema_version_3.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
   </changeSet>

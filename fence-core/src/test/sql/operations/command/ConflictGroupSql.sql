@@ -22,7 +22,7 @@ select
   job.needs_attention,
   job.next_lookup_at,
   job.looked_up_at,
-  job.lookup_result,
+  job.last_lookup,
   job.is_due,
   job.ordering_key,
   job.blocked_by,
@@ -97,7 +97,20 @@ from
       durable.work_state.needs_attention,
       durable.work_state.next_lookup_at,
       durable.work_state.looked_up_at,
-      durable.work_state.lookup_result,
+      case
+        when (
+          durable.work_state.lookup_result = cast('not_found' as durable.lookup_result)
+          and (
+            select durable.dispatch.lookup_ruled_out
+            from durable.dispatch
+            where (
+              durable.dispatch.scope_key = durable.work_state.scope_key
+              and durable.dispatch.work_id = durable.work_state.work_id
+            )
+          )
+        ) then 'ruled_out'
+        else cast(durable.work_state.lookup_result as text)
+      end as last_lookup,
       (durable.work_state.due_at <= pg_catalog.statement_timestamp()) as is_due,
       durable.work_state.ordering_key,
       case

@@ -26,23 +26,23 @@ class BatchKillTest extends BatchFixture {
 
   private static final String STOPPED = "stopped";
 
-  /** Where the worker is killed, with the number of jobs that it has handed off. */
+  /** Where the worker is killed, with the number of jobs that may have been sent. */
   enum Point {
-    DURING_THE_HANDOFFS(10),
+    DURING_THE_HANDOFFS(0),
     BEFORE_THE_UPLOAD(20),
     DURING_THE_UPLOAD(20),
     AFTER_THE_BOOKING(20);
 
-    final int handedOff;
+    final int inFile;
 
-    Point(int handedOff) {
-      this.handedOff = handedOff;
+    Point(int inFile) {
+      this.inFile = inFile;
     }
   }
 
   @ParameterizedTest
   @EnumSource
-  void membersOfAKilledWorker_areLookedUp_andPaidOnce(Point point) throws Exception {
+  void membersOfAKilledWorker_arePaidOnce_andLookedUpOnlyIfInAFile(Point point) throws Exception {
     enqueue(20);
     try (ChildJvm child = ChildJvm.start(Sender.class, store.database.jdbcUrl(), point.name())) {
       List<Transfer> file = new ArrayList<>();
@@ -60,7 +60,7 @@ class BatchKillTest extends BatchFixture {
     settle();
 
     assertAllPaid(20);
-    assertThat(bank.lookups.get()).isGreaterThanOrEqualTo(point.handedOff);
+    assertThat(bank.lookups.get()).isBetween(point.inFile, 3 * point.inFile);
   }
 
   /** The worker's process. Its arguments are the database's URL and the point at which it stops. */

@@ -56,18 +56,41 @@ public final class Payouts {
   /** The last effect of which each job's callback was told. */
   final Map<String, Effect> completed = new ConcurrentHashMap<>();
 
+  /** The ID of each call. */
+  public final List<String> fileIds = new CopyOnWriteArrayList<>();
+
   private final Map<String, WorkQueue> enqueued = new ConcurrentHashMap<>();
 
   public WorkDefinition<Integer, Void> definition(int maxSize, Duration gatherTime) {
     return WorkDefinition.of(contract)
         .authorizeWith(this::iban)
-        .sendBatch(maxSize, gatherTime, this::upload)
+        .sendBatch(
+            maxSize,
+            gatherTime,
+            (fileId, ibans) -> {
+              fileIds.add(fileId);
+              return upload(ibans);
+            })
         .reconcile(LookupDelay.atMost(Duration.ofMillis(100)), (job, cancellation) -> lookUp(job))
         .onCompletionBatch((tx, jobs) -> jobs.forEach(j -> completed.put(j.key(), j.effect())));
   }
 
   public WorkDefinition<Integer, Void> definition() {
     return definition(5000, Duration.ZERO);
+  }
+
+  /** Returns a definition whose client has no send check. */
+  WorkDefinition<Integer, Void> uncheckedDefinition() {
+    return WorkDefinition.of(contract)
+        .authorizeWith(this::iban)
+        .sendBatch(
+            5000,
+            Duration.ZERO,
+            ibans -> {
+              Response response = bank.receive(fileOf(ibans));
+              return job -> Outcome.applied(null, response.ids().get(job.providerKey()));
+            })
+        .reconcile(LookupDelay.unbounded(), (_, _) -> Outcome.unknown());
   }
 
   private Optional<String> iban(DSLContext tx, Work<Integer, Void> job) {

@@ -32,7 +32,8 @@ class BatchFailoverTest extends ReplicatedStore {
 
     var run = Background.start(() -> worker().runOnce(5, Merchant.TIMEOUT));
     awaitTrue(primary, "SELECT count(*) > 0 FROM pg_stat_activity WHERE wait_event = 'SyncRep'");
-    assertThat(sql(primary, "SELECT count(*) FROM durable.handoff")).isEqualTo("5");
+    assertThat(sql(primary, "SELECT count(*) FROM durable.handoff WHERE awaits_file"))
+        .isEqualTo("5");
     assertThat(payouts.bank.paid()).isEmpty();
     set(primary, "synchronous_standby_names = ''");
     run.result();

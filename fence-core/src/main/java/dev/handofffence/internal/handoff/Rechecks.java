@@ -8,6 +8,7 @@ import dev.handofffence.internal.jdbc.AutocommitConnection;
 import dev.handofffence.internal.jdbc.SqlFunction;
 import dev.handofffence.internal.log.Failures;
 import dev.handofffence.internal.store.Claim;
+import dev.handofffence.internal.store.FileId;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.internal.thread.Threads;
 import java.time.Duration;
@@ -20,6 +21,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -65,14 +67,21 @@ public final class Rechecks {
   /**
    * Like {@link #refusal}, for the members of a batch. The result has only those that may not send.
    * If they are paused, their problem is {@link Problem#BATCH_STOPPED}.
+   *
+   * @param file the file to record if no member is refused, or null if that is done
    */
   public Map<Claim, Problem> refusals(
-      List<Invocation> members, String contract, long key, BooleanSupplier keepsWaiting) {
+      List<Invocation> members,
+      String contract,
+      long key,
+      @Nullable FileId file,
+      BooleanSupplier keepsWaiting) {
     List<Prepared> jobs =
         members.stream()
             .map(m -> new Prepared(m.claim(), Objects.requireNonNull(m.window()).handoffId()))
             .toList();
-    return ask(jobs, c -> RecheckSql.refusalsOfBatch(c, store, jobs, contract, key), keepsWaiting);
+    return ask(
+        jobs, c -> RecheckSql.refusalsOfBatch(c, store, jobs, contract, key, file), keepsWaiting);
   }
 
   private Map<Claim, Problem> ask(

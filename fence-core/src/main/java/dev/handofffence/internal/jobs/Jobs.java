@@ -5,6 +5,7 @@ import dev.handofffence.internal.lifecycle.Cause;
 import dev.handofffence.internal.lifecycle.Change;
 import dev.handofffence.internal.lifecycle.Job;
 import dev.handofffence.internal.lifecycle.Transition;
+import dev.handofffence.internal.log.FailureLog;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.sql.Results;
 import dev.handofffence.internal.sql.RoundTrip;
@@ -24,6 +25,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Reads jobs, and writes the changes that the package {@code lifecycle} decides. Other classes have
@@ -40,6 +42,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class Jobs {
   private static final Logger LOG = LoggerFactory.getLogger(Jobs.class);
+
+  /** A worker that crashes with a batch leaves thousands of leases. */
+  private static final FailureLog RECOVERIES = new FailureLog(System::nanoTime);
 
   /** How many permits to read at once. Each needs up to a kilobyte of heap. */
   public static final int MAX_PERMITS = 10_000;
@@ -155,11 +160,13 @@ public final class Jobs {
 
   private static void log(Change change) {
     if (change.recoversLease()) {
-      LOG.warn(
-          "Job {} was recovered from worker {}, whose lease had expired (lost leases: {})",
-          change.workId(),
-          change.job().row().leaseOwner,
-          change.row().lostLeases);
+      UUID worker = change.job().row().leaseOwner;
+      RECOVERIES.log(
+          LOG,
+          Level.WARN,
+          "worker " + worker,
+          "Job %s was recovered from worker %s, whose lease had expired (lost leases: %d)"
+              .formatted(change.workId(), worker, change.row().lostLeases));
     }
     for (Change.Conflict conflict : change.conflicts()) {
       LOG.error(

@@ -2,7 +2,7 @@ package dev.handofffence.test;
 
 import dev.handofffence.CancellationToken;
 import dev.handofffence.Work;
-import dev.handofffence.WorkDefinition.BatchCall;
+import dev.handofffence.WorkDefinition.FileCall;
 import dev.handofffence.WorkExit;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Wraps the call of {@code sendBatch} under test, and records an attempt for each of its jobs. */
 record RecordingBatchCall<P, R>(
-    BatchCall<Map<Work<P, R>, Object>, P, R> delegate, Supplier<ScenarioRun> currentRun)
-    implements BatchCall<Map<Work<P, R>, Object>, P, R> {
+    FileCall<Map<Work<P, R>, Object>, P, R> delegate, Supplier<ScenarioRun> currentRun)
+    implements FileCall<Map<Work<P, R>, Object>, P, R> {
 
   @Override
-  public Function<Work<P, R>, @Nullable WorkExit<R>> call(Map<Work<P, R>, Object> members)
-      throws Exception {
+  public Function<Work<P, R>, @Nullable WorkExit<R>> call(
+      String fileId, Map<Work<P, R>, Object> members) throws Exception {
     ScenarioRun run = currentRun.get();
     Map<Work<P, R>, RecordedAttempt> attempts = new LinkedHashMap<>();
     members.keySet().forEach(job -> attempts.put(job, run.begin(job, CancellationToken.none())));
@@ -27,7 +27,7 @@ record RecordingBatchCall<P, R>(
     batch.forEach(attempt -> attempt.join(batch));
     try {
       // The exits are computed here, so that a provider call in that function is recorded too.
-      var answers = delegate.call(members);
+      var answers = delegate.call(fileId, members);
       Map<Work<P, R>, Supplier<@Nullable WorkExit<R>>> exits = new LinkedHashMap<>();
       attempts.forEach((job, attempt) -> exits.put(job, exit(job, answers, attempt)));
       batch.get(0).reach(FaultPoint.RETURNED);

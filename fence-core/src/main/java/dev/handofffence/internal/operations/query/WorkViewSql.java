@@ -28,6 +28,7 @@ import dev.handofffence.Effect;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
 import dev.handofffence.generated.enums.FactKind;
+import dev.handofffence.generated.enums.LookupResult;
 import dev.handofffence.internal.lifecycle.Answer;
 import dev.handofffence.internal.operations.view.Views;
 import dev.handofffence.internal.sql.Enums;
@@ -113,6 +114,20 @@ public final class WorkViewSql {
 
   private static final Field<String> AWAITED_WORKER = awaitedWorker().as("awaited_worker");
 
+  private static final Field<String> LOOKUP_RESULT =
+      when(
+              WORK_STATE
+                  .LOOKUP_RESULT
+                  .eq(inline(LookupResult.not_found))
+                  .and(
+                      field(
+                          select(DISPATCH.LOOKUP_RULED_OUT)
+                              .from(DISPATCH)
+                              .where(isSameJob(DISPATCH, WORK_STATE)))),
+              inline(Enums.text(LookupView.Result.RULED_OUT)))
+          .otherwise(WORK_STATE.LOOKUP_RESULT.cast(SQLDataType.CLOB))
+          .as("last_lookup");
+
   static final List<Field<?>> COLUMNS =
       List.of(
           WORK_STATE.WORK_ID,
@@ -131,7 +146,7 @@ public final class WorkViewSql {
           WORK_STATE.NEEDS_ATTENTION,
           WORK_STATE.NEXT_LOOKUP_AT,
           WORK_STATE.LOOKED_UP_AT,
-          WORK_STATE.LOOKUP_RESULT,
+          LOOKUP_RESULT,
           IS_DUE,
           WORK_STATE.ORDERING_KEY,
           BLOCKED_BY,
@@ -231,7 +246,7 @@ public final class WorkViewSql {
         Enums.of(DisplayStatus.class, row.get(WORK_STATE.STATUS)),
         row.get(WORK_STATE.NEEDS_ATTENTION),
         Optional.ofNullable(row.get(WORK_STATE.NEXT_LOOKUP_AT)),
-        Optional.ofNullable(row.get(WORK_STATE.LOOKUP_RESULT))
+        Optional.ofNullable(row.get(LOOKUP_RESULT))
             .map(result -> Enums.of(LookupView.Result.class, result))
             .map(result -> new Views.LookupView(row.get(WORK_STATE.LOOKED_UP_AT), result)),
         state == WorkState.READY && row.get(IS_DUE),
