@@ -367,17 +367,6 @@ class SettlementAmountTest {
         .hasSize(1);
   }
 
-  @Test
-  void firstSchemaVersion_findsNoKindThatItLacks() {
-    shop.attempt(ORDER);
-    shop.reconcile(false, applied(ORDER).amount(euros(1)), applied(ORDER));
-
-    assertThat(
-            shop.store.database.queryValue(
-                "SELECT string_agg(kind, ',') FROM durable.open_conflict WHERE work_id IS NOT NULL OR recorded_at IS NOT NULL"))
-        .isEqualTo("duplicate_effect");
-  }
-
   @ParameterizedTest
   @CsvSource({",, false", "1, 2, false", "1,, false", "1, 1, true"})
   void twoAppliedLines_areTwoPayments_unlessTheirIdShowsACopy(

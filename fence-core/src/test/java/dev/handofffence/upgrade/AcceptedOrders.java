@@ -51,9 +51,9 @@ public final class AcceptedOrders {
         }
       }
     }
-    // Only the idempotency key of a charge would let this library repeat an unanswered request.
-    shop.operator.retry(WorkFilter.all().contract(Shop.DEBIT.name()), Shop.AUDIT);
-    shop.operator.retry(WorkFilter.all().contract(Shop.PAYOUT.name()), Shop.AUDIT);
+    for (var contract : Shop.CONTRACTS) {
+      shop.operator.retry(WorkFilter.byKey(contract.name() + "-waiting"), Shop.AUDIT);
+    }
     runWorker();
     ChildJvm.print(
         pending + " pending, " + Math.min(lookups.get(), 4) + " lookups, " + sends + " sends");

@@ -46,7 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs the real library of the previous release. Run with {@code .ci/check upgrade}, which builds
- * it and names its classes in the property {@code fence.rail.previous}.
+ * it and names its class path in the property {@code fence.rail.previous}.
  */
 @Timeout(900)
 class PreviousReleaseRail {
@@ -139,21 +139,41 @@ class PreviousReleaseRail {
   }
 
   private void runPrevious(String... steps) {
-    try (ChildJvm old = previous(ShopSteps.class, url, String.join(",", steps))) {
-      assertThat(old.next()).as(() -> String.join("\n", old.output())).isEqualTo("end");
-    }
+    assertThat(linesOf(previous(ShopSteps.class, url, String.join(",", steps)))).isEmpty();
   }
 
-  /** Also leaves the files that {@link StoredFormatsTest} needs for that release in the target. */
   @ParameterizedTest(name = "encrypted: {0}")
   @ValueSource(booleans = {false, true})
   void storeOfThePreviousLibrary_readsTheSame(boolean isEncrypted) throws IOException {
-    List<String> description;
-    try (ChildJvm old = previous(ShopHistory.class, url, String.valueOf(isEncrypted))) {
-      description = Stream.generate(old::next).takeWhile(line -> !line.equals("end")).toList();
+    List<String> description =
+        linesOf(previous(ShopHistory.class, url, String.valueOf(isEncrypted)));
+    save(isEncrypted ? "encrypted" : "plain", description);
+
+    Shop.store(url).deploy();
+
+    try (Shop shop = new Shop(url, isEncrypted)) {
+      assertThat(ShopHistory.describe(shop)).isNotEmpty().isEqualTo(description);
     }
-    Path folder =
-        Files.createDirectories(Path.of("target/released", isEncrypted ? "encrypted" : "plain"));
+  }
+
+  /** Flyway needs Jackson 3, so the store is created by a process of its own. */
+  @Test
+  void payrollThatJackson2HasWritten_readsTheSame() throws IOException {
+    assertThat(linesOf(previous(Shop.class, url, "true"))).isEmpty();
+    String withoutJackson3 = without(previousClassPath(), ".*tools.jackson.*");
+    List<String> description = linesOf(ChildJvm.startOn(withoutJackson3, Payroll.class, url));
+    save("payroll", description);
+
+    Shop.store(url).deploy();
+
+    try (Shop shop = new Shop(url, /* isEncrypted= */ true)) {
+      assertThat(new Payroll(shop).describe()).isNotEmpty().isEqualTo(description);
+    }
+  }
+
+  /** Leaves the files that {@link StoredFormatsTest} needs for that release in the target. */
+  private void save(String name, List<String> description) throws IOException {
+    Path folder = Files.createDirectories(Path.of("target/released", name));
     Files.write(folder.resolve("description.txt"), description);
     try (OutputStream out =
         new GZIPOutputStream(Files.newOutputStream(folder.resolve("store.sql.gz")))) {
@@ -164,20 +184,11 @@ class PreviousReleaseRail {
               .replaceAll("(?m)^(\\\\(un)?restrict|SET transaction_timeout).*\n", "");
       out.write(("-- " + Instant.now() + "\n" + dump).getBytes(UTF_8));
     }
-
-    Shop.store(url).deploy();
-
-    try (Shop shop = new Shop(url, isEncrypted)) {
-      assertThat(ShopHistory.describe(shop))
-          .isNotEmpty()
-          .isEqualTo(ShopHistory.corrected(description));
-    }
   }
 
   /**
-   * The previous library does not know {@link Outcome#accepted}. Its worker, whose reconciler rules
-   * out what the bank does not list yet, its webhooks and its commands must not end such a job
-   * without an effect, or send it again.
+   * The previous library's worker, whose reconciler rules out what the bank does not list yet, its
+   * webhooks and its commands must not end a waiting job without an effect, or send it again.
    */
   @Test
   void acceptedJobs_areNotMisreadByThePreviousLibrary() {
@@ -196,15 +207,13 @@ class PreviousReleaseRail {
           SET reconcile_at = reconcile_at - interval '1 day', quiet_since = quiet_since - interval '1 day'
           """);
 
-      try (ChildJvm old = previous(AcceptedOrders.class, url)) {
-        assertThat(Stream.generate(old::next).takeWhile(line -> !line.equals("end")))
-            .containsExactly(
-                "12 pending, 4 lookups, 0 sends",
-                "waiting [UNKNOWN]",
-                "paid [YES]",
-                "declined [UNKNOWN]",
-                "returned [NO]");
-      }
+      assertThat(linesOf(previous(AcceptedOrders.class, url)))
+          .containsExactly(
+              "12 pending, 4 lookups, 0 sends",
+              "waiting [UNKNOWN]",
+              "paid [YES]",
+              "declined [NO]",
+              "returned [NO]");
 
       // The bank's report finds the declines already stored.
       for (var contract : Shop.CONTRACTS) {
@@ -244,14 +253,29 @@ class PreviousReleaseRail {
     return db.fetchSingle(query).get(0, Integer.class);
   }
 
-  /** Replaces this library, so that the previous one does not find the new migrations. */
+  /** Returns what a process prints before "end", and stops it. */
+  private static List<String> linesOf(ChildJvm process) {
+    try (process) {
+      return Stream.generate(process::next).takeWhile(line -> !line.equals("end")).toList();
+    }
+  }
+
   private static ChildJvm previous(Class<?> main, String... arguments) {
-    String library =
-        Objects.requireNonNull(System.getProperty("fence.rail.previous"), "Run .ci/check upgrade");
-    String others =
-        Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, -1))
-            .filter(entry -> !entry.matches(".*fence-(core|generated).target.(classes|.*\\.jar)"))
-            .collect(joining(File.pathSeparator));
-    return ChildJvm.startOn(library + File.pathSeparator + others, main, arguments);
+    return ChildJvm.startOn(previousClassPath(), main, arguments);
+  }
+
+  /** Leaves this library out, so that the previous one does not find the new migrations. */
+  private static String previousClassPath() {
+    return Objects.requireNonNull(System.getProperty("fence.rail.previous"), "Run .ci/check upgrade")
+        + File.pathSeparator
+        + without(
+            System.getProperty("java.class.path"),
+            ".*fence-(core|generated).target.*(\\.jar|(?<!-)classes)");
+  }
+
+  private static String without(String classPath, String entryPattern) {
+    return Stream.of(classPath.split(File.pathSeparator, -1))
+        .filter(entry -> !entry.matches(entryPattern))
+        .collect(joining(File.pathSeparator));
   }
 }

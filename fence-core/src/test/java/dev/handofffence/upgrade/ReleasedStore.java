@@ -16,7 +16,7 @@ import org.jooq.impl.DSL;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
- * A store that {@link ShopHistory} has filled with the library of an earlier release, restored as
+ * A store that {@link ShopHistory} or {@link Payroll} has filled with the library of an earlier release, restored as
  * if that process had just been killed.
  */
 final class ReleasedStore implements AutoCloseable {
@@ -43,7 +43,8 @@ final class ReleasedStore implements AutoCloseable {
       """
       UPDATE durable.server SET (system_id, timeline, table_oid) = (SELECT * FROM durable.server_identity());
       DELETE FROM durable.server_start;
-      INSERT INTO durable.server_start DEFAULT VALUES
+      INSERT INTO durable.server_start DEFAULT VALUES;
+      DO $$ BEGIN UPDATE durable.home SET database_oid = DEFAULT; EXCEPTION WHEN undefined_table THEN END $$
       """;
 
   private final PostgresServer server = PostgresServer.shared();
@@ -76,7 +77,7 @@ final class ReleasedStore implements AutoCloseable {
   }
 
   Shop open() {
-    return new Shop(url, folder.endsWith("encrypted"));
+    return new Shop(url, !folder.endsWith("plain"));
   }
 
   /** Returns what the earlier library has read. */

@@ -19,6 +19,7 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkRequest;
+import dev.handofffence.fixture.ChildJvm;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkOperator;
@@ -104,6 +105,12 @@ final class Shop implements AutoCloseable {
             return connection;
           }
         });
+  }
+
+  /** Takes the arguments of {@link #install}. */
+  public static void main(String[] arguments) {
+    install(arguments[0], Boolean.parseBoolean(arguments[1]));
+    ChildJvm.print("end");
   }
 
   /** Creates the store and the shop's tables. The roles must exist. */

@@ -151,32 +151,31 @@ public final class ShopHistory {
 
   /** Returns a sorted line for each thing in the store. It omits times, which the test moves. */
   static List<String> describe(Shop shop) {
-    List<String> lines = new ArrayList<>();
+    List<String> lines = new ArrayList<>(describeAllButJobs(shop));
     for (WorkView view : shop.operator.list(WorkFilter.all(), 1000)) {
-      String job = "job " + view.scope() + " " + view.key();
       Work<Order, Receipt> work =
           shop.queue.scope(view.scope()).find(contractOf(view), view.key()).orElseThrow();
-      WorkDetails details = shop.operator.details(view);
-      add(
-          lines,
-          job + " is",
-          work.state(),
-          work.effect(),
-          work.code(),
-          work.reference(),
-          work.result());
-      add(lines, job + " has", work.workId(), view.revision(), view.attempt(), view.orderingKey());
-      add(lines, job + " history", details.history().stream().map(entry -> entry.event()).toList());
-      if (!work.isPurged()) {
-        add(
-            lines,
-            job + " sends",
-            work.providerKey(),
-            work.payload().equals(ORDER),
-            new TreeMap<>(work.headers()));
-        add(lines, job + " shows", shop.operator.descriptions(List.of(view)).values());
-      }
+      lines.addAll(describe(shop, view, work, ORDER));
     }
+    return lines.stream().sorted().toList();
+  }
+
+  static <P> List<String> describe(Shop shop, WorkView view, Work<P, ?> work, P payload) {
+    List<String> lines = new ArrayList<>();
+    String job = "job " + view.scope() + " " + view.key();
+    WorkDetails details = shop.operator.details(view);
+    add(lines, job + " is", work.state(), work.effect(), work.code(), work.reference(), work.result());
+    add(lines, job + " has", work.workId(), view.revision(), view.attempt(), view.orderingKey());
+    add(lines, job + " history", details.history().stream().map(entry -> entry.event()).toList());
+    if (!work.isPurged()) {
+      add(lines, job + " sends", work.providerKey(), work.payload().equals(payload), new TreeMap<>(work.headers()));
+      add(lines, job + " shows", shop.operator.descriptions(List.of(view)).values());
+    }
+    return lines;
+  }
+
+  static List<String> describeAllButJobs(Shop shop) {
+    List<String> lines = new ArrayList<>();
     shop.operator
         .conflicts()
         .forEach(each -> add(lines, "conflict", each.kind(), each.work().key(), each.reference()));
@@ -207,7 +206,7 @@ public final class ShopHistory {
                 each.kind(),
                 each.isLossless(),
                 each.acknowledgedAt()));
-    return lines.stream().sorted().toList();
+    return lines;
   }
 
   static WorkContract<Order, Receipt> contractOf(WorkView job) {
@@ -222,7 +221,7 @@ public final class ShopHistory {
     lines.add((subject + " " + Arrays.toString(values)).replace("ë", "\\u00eb"));
   }
 
-  /** Returns what an earlier library has described, without its false "no" for spared jobs. */
+  /** Returns a description without the false "no" that formats 0 and 1 gave spared jobs. */
   static List<String> corrected(List<String> description) {
     boolean hasFailedOver = description.stream().anyMatch(line -> line.startsWith("failover "));
     String spared = "-future is [READY, ";

@@ -12,8 +12,13 @@ final class ShopSteps {
 
   public static void main(String[] arguments) {
     ChildJvm.exitWithParent(() -> {});
-    Shop shop = new Shop(arguments[0], /* isEncrypted= */ false);
-    for (String step : arguments[1].split(",", -1)) {
+    take(new Shop(arguments[0], /* isEncrypted= */ false), arguments[1]);
+    ChildJvm.print("end");
+    new Semaphore(0).acquireUninterruptibly();
+  }
+
+  static void take(Shop shop, String steps) {
+    for (String step : steps.split(",", -1)) {
       String[] words = step.split("=", -1);
       WorkFilter job = WorkFilter.byKey(words[words.length - 1]);
       switch (words[0]) {
@@ -24,7 +29,5 @@ final class ShopSteps {
         default -> throw new IllegalArgumentException(step);
       }
     }
-    ChildJvm.print("end");
-    new Semaphore(0).acquireUninterruptibly();
   }
 }

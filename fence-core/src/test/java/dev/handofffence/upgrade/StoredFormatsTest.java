@@ -3,6 +3,7 @@ package dev.handofffence.upgrade;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.handofffence.Effect;
 import dev.handofffence.EnqueueResult;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.WorkState;
@@ -53,21 +54,11 @@ class StoredFormatsTest {
       """;
 
   @ParameterizedTest
-  @ValueSource(strings = {"format-1/plain", "format-0/encrypted"})
+  @ValueSource(strings = {"format-2/plain", "format-0/encrypted"})
   void store_opensWhole(String fixture) throws IOException {
     try (ReleasedStore store = new ReleasedStore(fixture)) {
-      store.execute(
-          """
-          CREATE TABLE public.former_columns AS SELECT attrelid, attnum FROM pg_attribute JOIN pg_class c ON c.oid = attrelid
-          WHERE relnamespace = 'durable'::regnamespace AND relkind = 'r' AND attnum > 0
-            AND relname NOT IN ('durable_schema_history', 'store')
-            AND attname <> 'store_changed' -- tells a running job to check the schema version
-          """);
-      List<String> rows = rows(store);
+      assertThat(migrateKeepingEveryRow(store)).hasSizeGreaterThan(200);
 
-      assertThat(Shop.store(store.url).deploy().check()).isEmpty();
-
-      assertThat(rows(store)).hasSizeGreaterThan(200).isEqualTo(rows);
       try (Shop shop = store.open()) {
         assertThat(ShopHistory.describe(shop))
             .containsExactlyElementsOf(ShopHistory.corrected(store.description()));
@@ -79,9 +70,84 @@ class StoredFormatsTest {
 
   @Tag("slow")
   @ParameterizedTest
-  @ValueSource(strings = {"format-1/encrypted", "format-0/plain"})
+  @ValueSource(strings = {"format-2/encrypted", "format-1/plain", "format-1/encrypted", "format-0/plain"})
   void otherStore_opensWhole(String fixture) throws IOException {
     store_opensWhole(fixture);
+  }
+
+  @Test
+  void pausedCopyOfAPayroll_opensWhole_andPaysEachSalaryOnce() throws IOException {
+    try (ReleasedStore store = new ReleasedStore("format-2/payroll")) {
+      assertThat(migrateKeepingEveryRow(store)).hasSizeGreaterThan(100);
+
+      try (Shop shop = store.open()) {
+        Payroll payroll = new Payroll(shop);
+        assertThat(payroll.describe()).containsExactlyElementsOf(store.description());
+        for (WorkView job : shop.operator.list(WorkFilter.all(), 1000)) {
+          assertThat(shop.queue.enqueueAndCommit(Payroll.request(job.key())).isDuplicate()).isTrue();
+        }
+        List<String> paidBefore = store.values("SELECT job_key FROM books");
+        letDaysPass(store, payroll);
+        assertThat(store.values("SELECT job_key FROM books")).isEqualTo(paidBefore);
+
+        shop.operator.failovers().confirmNoDataLoss(1, Shop.AUDIT);
+        letDaysPass(store, payroll);
+
+        List<String> unsent = List.of("lost-1", "lost-2", "waiting");
+        assertThat(store.values("SELECT job_key FROM books"))
+            .containsExactlyInAnyOrderElementsOf(
+                Stream.concat(paidBefore.stream(), unsent.stream()).toList());
+        assertThat(List.of("accepted", "paid", "unanswered-1", "lost-1", "waiting"))
+            .allSatisfy(key -> assertThat(payroll.job(key).effect()).isEqualTo(Effect.YES));
+        assertThat(List.of("declined", "returned", "future"))
+            .allSatisfy(key -> assertThat(payroll.job(key).effect()).isEqualTo(Effect.NO));
+        assertThat(payroll.job("short").effect()).isEqualTo(Effect.UNKNOWN);
+      }
+    }
+  }
+
+  private static void letDaysPass(ReleasedStore store, Payroll payroll) {
+    for (int day = 0; day < 4; day++) {
+      store.letPass("25 hours");
+      payroll.run();
+    }
+  }
+
+  /** Returns the rows. */
+  private static List<String> migrateKeepingEveryRow(ReleasedStore store) {
+    store.execute(
+        """
+        CREATE TABLE public.former_columns AS SELECT attrelid, attnum FROM pg_attribute JOIN pg_class c ON c.oid = attrelid
+        WHERE relnamespace = 'durable'::regnamespace AND relkind = 'r' AND attnum > 0
+          AND relname NOT IN ('durable_schema_history', 'store')
+          AND attname <> 'store_changed' -- tells a running job to check the schema version
+        """);
+    List<String> rows = rows(store);
+
+    assertThat(Shop.store(store.url).deploy().check()).isEmpty();
+
+    assertThat(rows(store)).isEqualTo(rows);
+    return rows;
+  }
+
+  @Tag("slow")
+  @Test
+  void workerOfVersion1_stopsTheUpgrade_andIsLockedOutAfterIt() throws IOException {
+    try (ReleasedStore store = new ReleasedStore("format-1/plain")) {
+      store.execute(
+          """
+          INSERT INTO durable.worker (worker_id, display_name, epoch, heartbeat_interval)
+          SELECT gen_random_uuid(), 'billing-7', active_epoch, '1 hour' FROM durable.store
+          """);
+
+      assertThatThrownBy(() -> Shop.store(store.url).deploy())
+          .hasMessageContainingAll("billing-7 (schema version 1)", "stop these workers");
+
+      store.execute("UPDATE durable.worker SET stopped_at = now()");
+      assertThat(Shop.store(store.url).deploy().check()).isEmpty();
+      assertThat(store.values("SELECT min_writer_version > 1 FROM durable.store"))
+          .containsExactly("true");
+    }
   }
 
   /** An old instance compares the bytes, and a job that a failover loses is known by its key. */
