@@ -181,7 +181,7 @@ class PreviousReleaseRail {
       String dump =
           server
               .run("pg_dump", "--dbname=shop", "--inserts")
-              .replaceAll("(?m)^(\\\\(un)?restrict|SET transaction_timeout).*\n", "");
+              .replaceAll("(?m)^(\\\\(un)?restrict|SET transaction_timeout).*\n?", "");
       out.write(("-- " + Instant.now() + "\n" + dump).getBytes(UTF_8));
     }
   }
