@@ -106,6 +106,31 @@ class StoredFormatsTest {
     }
   }
 
+  /** Version 1 stored the decline of an accepted job, but left that job waiting. */
+  @Tag("slow")
+  @Test
+  void declineThatVersion1HasStored_endsItsJob() throws IOException {
+    try (ReleasedStore store = new ReleasedStore("format-2/payroll")) {
+      store.execute(
+          """
+          CREATE TEMPORARY TABLE decline AS SELECT * FROM durable.outcome WHERE kind = 'rejected' AND reference = 'ref-declined';
+          UPDATE decline SET entry = 2 + entry, reference = 'ref-accepted',
+                             work_id = (SELECT work_id FROM durable.work WHERE idempotency_key = 'accepted');
+          INSERT INTO durable.outcome SELECT * FROM decline
+          """);
+      Shop.store(store.url).deploy();
+
+      try (Shop shop = store.open()) {
+        Payroll payroll = new Payroll(shop);
+        shop.operator.failovers().confirmNoDataLoss(1, Shop.AUDIT);
+        letDaysPass(store, payroll);
+
+        assertThat(payroll.job("accepted").state()).isEqualTo(WorkState.FAILED);
+        assertThat(store.values("SELECT job_key FROM books")).containsOnlyOnce("accepted");
+      }
+    }
+  }
+
   private static void letDaysPass(ReleasedStore store, Payroll payroll) {
     for (int day = 0; day < 4; day++) {
       store.letPass("25 hours");
