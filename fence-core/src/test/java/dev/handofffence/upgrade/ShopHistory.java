@@ -16,7 +16,6 @@ import dev.handofffence.WorkContract;
 import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.ChildJvm;
 import dev.handofffence.operator.FlowTarget;
-import dev.handofffence.operator.WorkDetails;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkView;
 import dev.handofffence.upgrade.Shop.Order;
@@ -163,13 +162,12 @@ public final class ShopHistory {
   static <P> List<String> describe(Shop shop, WorkView view, Work<P, ?> work, P payload) {
     List<String> lines = new ArrayList<>();
     String job = "job " + view.scope() + " " + view.key();
-    WorkDetails details = shop.operator.details(view);
     add(lines, job + " is", work.state(), work.effect(), work.code(), work.reference(), work.result());
     add(lines, job + " has", work.workId(), view.revision(), view.attempt(), view.orderingKey());
-    add(lines, job + " history", details.history().stream().map(entry -> entry.event()).toList());
+    add(lines, job + " history", AnyRelease.events(shop.operator, view));
     if (!work.isPurged()) {
       add(lines, job + " sends", work.providerKey(), work.payload().equals(payload), new TreeMap<>(work.headers()));
-      add(lines, job + " shows", shop.operator.descriptions(List.of(view)).values());
+      add(lines, job + " shows", AnyRelease.descriptions(shop.operator, view).values());
     }
     return lines;
   }
