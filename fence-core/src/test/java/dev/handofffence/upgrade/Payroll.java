@@ -112,16 +112,14 @@ final class Payroll {
     report(lineOf("returned", SettlementLine.reversed("closed", "ref-returned")));
 
     enqueue("lost-1", "lost-2");
-    run(
-        file -> {
-          throw new IOException("The file does not arrive");
-        });
+    run(file -> {
+      throw new IOException("The file does not arrive");
+    });
     enqueue("unanswered-1", "unanswered-2");
-    run(
-        file -> {
-          book(file);
-          throw new IOException("The response does not arrive");
-        });
+    run(file -> {
+      book(file);
+      throw new IOException("The response does not arrive");
+    });
 
     enqueue("waiting");
     // Looks like a restored dump.

@@ -266,7 +266,8 @@ class PreviousReleaseRail {
 
   /** Leaves this library out, so that the previous one does not find the new migrations. */
   private static String previousClassPath() {
-    return Objects.requireNonNull(System.getProperty("fence.rail.previous"), "Run .ci/check upgrade")
+    return Objects.requireNonNull(
+            System.getProperty("fence.rail.previous"), "Run .ci/check upgrade")
         + File.pathSeparator
         + without(
             System.getProperty("java.class.path"),

@@ -16,8 +16,8 @@ import org.jooq.impl.DSL;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
- * A store that {@link ShopHistory} or {@link Payroll} has filled with the library of an earlier release, restored as
- * if that process had just been killed.
+ * A store that {@link ShopHistory} or {@link Payroll} has filled with the library of an earlier
+ * release, restored as if that process had just been killed.
  */
 final class ReleasedStore implements AutoCloseable {
 

@@ -162,11 +162,23 @@ public final class ShopHistory {
   static <P> List<String> describe(Shop shop, WorkView view, Work<P, ?> work, P payload) {
     List<String> lines = new ArrayList<>();
     String job = "job " + view.scope() + " " + view.key();
-    add(lines, job + " is", work.state(), work.effect(), work.code(), work.reference(), work.result());
+    add(
+        lines,
+        job + " is",
+        work.state(),
+        work.effect(),
+        work.code(),
+        work.reference(),
+        work.result());
     add(lines, job + " has", work.workId(), view.revision(), view.attempt(), view.orderingKey());
     add(lines, job + " history", AnyRelease.events(shop.operator, view));
     if (!work.isPurged()) {
-      add(lines, job + " sends", work.providerKey(), work.payload().equals(payload), new TreeMap<>(work.headers()));
+      add(
+          lines,
+          job + " sends",
+          work.providerKey(),
+          work.payload().equals(payload),
+          new TreeMap<>(work.headers()));
       add(lines, job + " shows", AnyRelease.descriptions(shop.operator, view).values());
     }
     return lines;

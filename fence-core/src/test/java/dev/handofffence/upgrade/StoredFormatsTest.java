@@ -70,7 +70,8 @@ class StoredFormatsTest {
 
   @Tag("slow")
   @ParameterizedTest
-  @ValueSource(strings = {"format-2/encrypted", "format-1/plain", "format-1/encrypted", "format-0/plain"})
+  @ValueSource(
+      strings = {"format-2/encrypted", "format-1/plain", "format-1/encrypted", "format-0/plain"})
   void otherStore_opensWhole(String fixture) throws IOException {
     store_opensWhole(fixture);
   }
@@ -84,7 +85,8 @@ class StoredFormatsTest {
         Payroll payroll = new Payroll(shop);
         assertThat(payroll.describe()).containsExactlyElementsOf(store.description());
         for (WorkView job : shop.operator.list(WorkFilter.all(), 1000)) {
-          assertThat(shop.queue.enqueueAndCommit(Payroll.request(job.key())).isDuplicate()).isTrue();
+          assertThat(shop.queue.enqueueAndCommit(Payroll.request(job.key())).isDuplicate())
+              .isTrue();
         }
         List<String> paidBefore = store.values("SELECT job_key FROM books");
         letDaysPass(store, payroll);
