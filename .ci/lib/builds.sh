@@ -10,12 +10,6 @@ enter_copy() {
   cd "$work/$1"
 }
 
-# Usage: set_property NAME VALUE. Edits pom.xml.
-set_property() {
-  grep -q "<$1>" pom.xml || fail "pom.xml has no property $1."
-  sed -i "s|<$1>[^<]*|<$1>$2|" pom.xml
-}
-
 # Usage: record_artifacts FILE ...
 record_artifacts() {
   sha256sum "$@" >>"$evidence/artifacts"
@@ -99,14 +93,6 @@ require_tests_in() {
   local module
   for module in "$@"; do
     grep -q "^passed $module " "$evidence/tests" || fail "No test ran in $module."
-  done
-}
-
-# Usage: require_jars DIRECTORY JAR ... Surefire's reports include the class path of the tests.
-require_jars() {
-  local jar
-  for jar in "${@:2}"; do
-    grep -q -F "/$jar" "$1"/target/surefire-reports/TEST-*.xml || fail "The tests did not use $jar."
   done
 }
 

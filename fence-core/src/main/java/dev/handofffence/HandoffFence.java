@@ -41,8 +41,7 @@ import org.jooq.Configuration;
  * fence logs a warning about it.
  *
  * <p><b>Driver.</b> The fence requires pgjdbc in query mode {@code extended} or {@code
- * extendedForPrepared}. {@code autosave=always} is refused, and {@code autosave=conservative}
- * requires version 42.7.10 or later.
+ * extendedForPrepared}. {@code autosave=always} is refused.
  *
  * <p><b>Cancellation.</b> Canceling the token passed to {@code execute} also cancels any statement
  * that the callback is running. If {@code execute} has not returned five seconds later, its

@@ -108,8 +108,6 @@ class ScriptsTest {
           packed       | compile       | if [[ -f src/main/java/UsesAClaim.java ]]; then : >../output; fi | did not print '/UsesAClaim
           packed       | revision=0.1.1 | exit 0                                            | should have failed
           packed       | revision=0.2.0 | exit 1                                            | A build failed
-          jooq         | verify        | sed -i s/jooq-/other-/ target/*/TEST-*             | did not use jooq-
-          oldest       | autosave      | sed -i s/flyway-/other-/ fence-core/target/*/TEST-* | did not use flyway-
           reproducible | deploy        | sed -i "s,<url>u,<url>$TZ," $release.pom           | Two builds of the release differ
           getting-started | deploy     | exit 1                                             | The release could not be built
           """)

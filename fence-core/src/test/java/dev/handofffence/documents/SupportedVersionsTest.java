@@ -6,33 +6,36 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The versions that the setup guide promises must be those that the builds test. */
+/** The versions that the setup guide calls tested must be those that the builds test. */
 class SupportedVersionsTest {
+
+  private final String guide = read("docs/operations/setup.md");
 
   @ParameterizedTest
   @CsvSource({
-    "JDK, maven.compiler.release, maven.compiler.release",
-    "jOOQ, oldest_jooq, newest_jooq",
-    "'jOOQ plugin, with `fence-codegen`', oldest_jooq_plugin, newest_jooq",
-    "Flyway, oldest_flyway, flyway.version",
-    "pgjdbc, oldest_pgjdbc, postgresql.version"
+    "JDK, maven.compiler.release",
+    "jOOQ, jooq.version",
+    "Flyway, flyway.version",
+    "pgjdbc, postgresql.version",
+    "Jackson, jackson3.version",
+    "Spring Boot, spring-boot.version"
   })
-  void promisedRange_isTested(String component, String oldest, String newest) {
-    String row =
-        "\\Q| %s | %s\\E[ ;][^|]*\\Q| %s \\E"
-            .formatted(component, version(oldest), version(newest));
-
-    assertThat(read("docs/operations/setup.md")).containsPattern(row);
+  void testedVersion_isThatOfTheBuild(String component, String property) {
+    assertThat(find(guide, "\\| " + component + "[^|]*\\|[^|]*\\| (\\S+)"))
+        .isEqualTo(find(read("pom.xml"), "<" + property + ">([^<]+)"));
   }
 
-  /** Returns a property of the POM, or a variable of the release checks. */
-  private static String version(String name) {
-    return Pattern.compile("(?m)(?:^%1$s=|<%1$s>)([\\d.]+)".formatted(name))
-        .matcher(read("pom.xml") + read(".ci/lib/versions.sh"))
-        .results()
-        .findFirst()
-        .orElseThrow()
-        .group(1);
+  @ParameterizedTest
+  @CsvSource({"build.yml", "nightly.yml"})
+  void rangeOfPostgresql_isInTheWorkflow(String workflow) {
+    String range = find(guide, "\\| PostgreSQL \\|[^|]*\\| ([^|]+) \\|");
+    String matrix = find(read(".github/workflows/" + workflow), "postgresql: \\[(.+)]");
+
+    assertThat(matrix.replaceAll("\\.[\\d.]+", "").replaceAll(", .*, ", " to ")).isEqualTo(range);
+  }
+
+  private static String find(String text, String regex) {
+    return Pattern.compile(regex).matcher(text).results().findFirst().orElseThrow().group(1);
   }
 
   private static String read(String file) {

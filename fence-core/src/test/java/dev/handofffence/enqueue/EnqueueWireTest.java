@@ -38,7 +38,6 @@ class EnqueueWireTest {
     fixture.close();
   }
 
-  @Tag("autosave")
   @Test
   void enqueue_takesOneRoundTripUnderAutosave() throws Exception {
     enqueue_alwaysTakesOneRoundTrip("autosave=conservative");

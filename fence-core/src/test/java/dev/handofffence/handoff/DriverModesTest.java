@@ -30,6 +30,9 @@ class DriverModesTest extends HandoffFixture {
         "prepareThreshold=1",
         "prepareThreshold=0",
         "autosave=never",
+        "autosave=conservative",
+        "autosave=conservative prepareThreshold=1",
+        "autosave=conservative cleanupSavepoints=true",
         "preferQueryMode=extended",
         "preferQueryMode=extendedForPrepared",
         "preparedStatementCacheQueries=0",
@@ -38,27 +41,6 @@ class DriverModesTest extends HandoffFixture {
       })
   @Tag("slow")
   void everyOutcome_isTheSameInEveryMode(String options) throws Exception {
-    assertEveryOutcome(options);
-  }
-
-  /**
-   * The fence supports the driver's autosave option only with pgjdbc 42.7.10 or later. The JUnit
-   * tag "autosave" lets builds with an older driver skip this test.
-   */
-  @Tag("autosave")
-  @ParameterizedTest
-  @ValueSource(
-      strings = {
-        "autosave=conservative",
-        "autosave=conservative prepareThreshold=1",
-        "autosave=conservative cleanupSavepoints=true"
-      })
-  @Tag("slow")
-  void everyOutcome_isTheSameUnderAutosave(String options) throws Exception {
-    assertEveryOutcome(options);
-  }
-
-  private void assertEveryOutcome(String options) throws Exception {
     try (CallerSession session = CallerSession.open(database.runtimeWith(options.split(" ")))) {
       session.execute("SET lock_timeout = '3s'");
       session.commit();

@@ -59,11 +59,6 @@ class RoundTripTest extends HandoffFixture {
     assertTwoRoundTrips(option);
   }
 
-  /**
-   * The fence supports the driver's autosave option only with pgjdbc 42.7.10 or later. The JUnit
-   * tag "autosave" lets builds with an older driver skip this test.
-   */
-  @Tag("autosave")
   @ParameterizedTest
   @ValueSource(strings = "autosave=conservative")
   void success_takesTwoRoundTripsUnderAutosave(String option) throws Exception {

@@ -76,7 +76,6 @@ class FutureMigrationsTest {
     assertThat(FutureMigrations.areApplied(owner)).isTrue();
   }
 
-  /** This test has no tag, so that the rail {@code oldest} runs it on the oldest Flyway. */
   @Test
   void flywaySnippet_createsAndUpgradesAStoreWithoutJackson(@TempDir Path classes)
       throws Exception {

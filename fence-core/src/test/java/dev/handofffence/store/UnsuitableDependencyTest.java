@@ -43,8 +43,8 @@ class UnsuitableDependencyTest {
 
   @ParameterizedTest
   @CsvSource({
-    "jOOQ,   org.jooq,            Constants,  VERSION,        3.19.40",
-    "pgjdbc, org.postgresql.util, DriverInfo, DRIVER_VERSION, 42.7.5"
+    "jOOQ,   org.jooq,            Constants,  VERSION,        3.20.21",
+    "pgjdbc, org.postgresql.util, DriverInfo, DRIVER_VERSION, 42.7.9"
   })
   void oldVersion_isRefusedByEveryEntryPoint(
       String name,
@@ -70,7 +70,7 @@ class UnsuitableDependencyTest {
 
   @Test
   void oldFlyway_isRefused(@TempDir Path patch) throws Exception {
-    write(patch.resolve("org/flywaydb/core/internal/version.txt"), "9.22.3");
+    write(patch.resolve("org/flywaydb/core/internal/version.txt"), "11.20.3");
 
     assertDeployFails(patch, "org.flywaydb.database.", documentedMinimum("Flyway") + " or later");
   }

@@ -16,7 +16,7 @@ import org.jobrunr.server.JobActivator;
 import org.jobrunr.server.configuration.DefaultBackgroundJobServerWorkerPolicy;
 import org.jobrunr.storage.StorageProvider;
 import org.jobrunr.storage.sql.postgres.PostgresStorageProvider;
-import org.jobrunr.utils.mapper.jackson.JacksonJsonMapper;
+import org.jobrunr.utils.mapper.jackson3.Jackson3JsonMapper;
 
 /** The payment job on the open-source edition of JobRunr. */
 public final class JobRunrLibrary extends Library {
@@ -47,7 +47,7 @@ public final class JobRunrLibrary extends Library {
     }
   }
 
-  private final JacksonJsonMapper json = new JacksonJsonMapper();
+  private final Jackson3JsonMapper json = new Jackson3JsonMapper();
   private final StorageProvider storage;
   private final JobScheduler scheduler;
 

@@ -11,7 +11,7 @@ import org.jobrunr.server.BackgroundJobServerConfiguration;
 import org.jobrunr.server.JobActivator;
 import org.jobrunr.storage.StorageProvider;
 import org.jobrunr.storage.sql.postgres.PostgresStorageProvider;
-import org.jobrunr.utils.mapper.jackson.JacksonJsonMapper;
+import org.jobrunr.utils.mapper.jackson3.Jackson3JsonMapper;
 import org.jooq.impl.DSL;
 
 /** Runs the benchmark's jobs on the open-source edition of JobRunr. */
@@ -39,7 +39,7 @@ public final class JobRunrQueue implements JobQueue {
     }
   }
 
-  private final JacksonJsonMapper json = new JacksonJsonMapper();
+  private final Jackson3JsonMapper json = new Jackson3JsonMapper();
   private final Shop shop;
   private final Settings settings;
   private final StorageProvider storage;

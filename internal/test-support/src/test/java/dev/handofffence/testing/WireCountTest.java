@@ -71,9 +71,8 @@ class WireCountTest {
   void commit_addsARoundTripButBeginDoesNot() throws SQLException {
     connection.setAutoCommit(false);
 
-    // Older drivers parse BEGIN, and newer ones send it as a simple query.
-    assertThat(proxy.count(() -> execute("SELECT 1")))
-        .isIn(new WireCount(1, 1, 2), new WireCount(1, 2, 2));
+    // The driver sends BEGIN as a simple query.
+    assertThat(proxy.count(() -> execute("SELECT 1"))).isEqualTo(new WireCount(1, 1, 2));
     assertThat(proxy.count(connection::commit)).isEqualTo(new WireCount(1, 1, 1));
     execute("SELECT 1");
     assertThat(proxy.count(connection::commit)).isEqualTo(new WireCount(1, 0, 1));

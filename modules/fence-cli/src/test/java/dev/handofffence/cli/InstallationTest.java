@@ -204,13 +204,9 @@ class InstallationTest {
     }
   }
 
-  @SuppressWarnings("deprecation") // the replacement is missing in older versions
   private void runFlyway() {
     var flyway = Flyway.configure();
-    flyway
-        .getPluginRegister()
-        .getPlugins(PostgreSQLConfigurationExtension.class)
-        .forEach(postgres -> postgres.setTransactionalLock(false));
+    flyway.getConfigurationExtension(PostgreSQLConfigurationExtension.class).setTransactionalLock(false);
     flyway
         .dataSource(as(migrator))
         .locations("classpath:durable/migration")

@@ -49,11 +49,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MigratedDatabase extends PostgresDatabase {
 
-  /**
-   * The oldest supported version of jOOQ's code generator. Older ones cannot read foreign keys with
-   * the version of the JDBC driver that this module uses, and then omit tables.
-   */
-  private static final Version MIN_JOOQ = Version.parse("3.19.19");
+  /** The build of an application chooses the version of the code generator. */
+  private static final Version MIN_JOOQ = Version.parse("3.21.0");
 
   private static final String INTERNAL_SCHEMAS =
       "pg_.*|information_schema|" + Migrations.LIBRARY_SCHEMA;

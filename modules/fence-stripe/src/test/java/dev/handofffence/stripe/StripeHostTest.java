@@ -51,7 +51,6 @@ class StripeHostTest extends StripeFixture {
         .hasMessageContaining("the class path has 29.");
   }
 
-  /** The HTTP client of JDK 17 drops the API key in this situation (JDK-8326949). */
   @Test
   void proxyWithALogin_passesTheApiKey(@TempDir Path directory) throws Exception {
     List<String> requests = new CopyOnWriteArrayList<>();

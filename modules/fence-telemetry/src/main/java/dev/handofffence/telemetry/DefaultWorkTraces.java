@@ -170,6 +170,7 @@ final class DefaultWorkTraces implements WorkTraces {
     INSTANCE;
 
     @Override
+    @SuppressWarnings("deprecation") // the propagators of some baggage formats still call it
     public Iterable<String> keys(Map<String, String> headers) {
       return headers.keySet();
     }
