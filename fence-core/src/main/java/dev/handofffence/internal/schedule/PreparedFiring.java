@@ -36,6 +36,6 @@ record PreparedFiring(
   }
 
   @Nullable Instant lastSkippedAt() {
-    return skipped.isEmpty() ? null : skipped.get(skipped.size() - 1).at();
+    return skipped.isEmpty() ? null : skipped.getLast().at();
   }
 }

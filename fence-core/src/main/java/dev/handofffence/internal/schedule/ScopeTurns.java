@@ -78,7 +78,7 @@ final class ScopeTurns {
         delay = Collections.min(List.of(delay, isDue(row) ? RETRY_DELAY : untilDue(row)));
       }
       boolean isFull = rows.size() == DueOrder.OLDEST.pollLimit();
-      boolean hasBacklog = isFull && isDue(rows.get(rows.size() - 1));
+      boolean hasBacklog = isFull && isDue(rows.getLast());
       mayHideOthers = false;
       for (long scopeKey : dueScopes(rows)) {
         if (hasBacklog) {

@@ -105,7 +105,7 @@ final class ManyServers implements AutoCloseable {
         for (Database database : databases.subList(0, databasesOnEach)) {
           stores.add(startStore(database));
         }
-        monitors.add(stores.get(stores.size() - 1).monitor());
+        monitors.add(stores.getLast().monitor());
       }
       placeOrders(stores, 0, warmUp, round);
       double[] before = monitors.stream().mapToDouble(Monitor::serverCpuMillis).toArray();

@@ -94,7 +94,7 @@ enum Scenario {
 
   /** Returns the contender with which the others are compared, unless it is Handoff Fence. */
   Contender last() {
-    return contenders.get(contenders.size() - 1);
+    return contenders.getLast();
   }
 
   /** The name on the command line. */

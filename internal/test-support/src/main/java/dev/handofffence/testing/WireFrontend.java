@@ -38,7 +38,7 @@ final class WireFrontend {
   void relay(WireReader client, OutputStream server) throws IOException {
     for (List<Received> next = read(client); !next.isEmpty(); next = read(client)) {
       List<String> sql = next.stream().map(Received::statement).filter(Objects::nonNull).toList();
-      boolean isWhole = next.get(next.size() - 1).message().endsRequest();
+      boolean isWhole = next.getLast().message().endsRequest();
       Optional<LateRequest> late = isWhole ? faults.pollLate(sql) : Optional.empty();
       if (late.isPresent()) {
         connection.deliverLate(late.get(), next.stream().map(Received::message).toList(), server);

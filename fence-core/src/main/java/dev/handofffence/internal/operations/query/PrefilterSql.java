@@ -71,7 +71,7 @@ final class PrefilterSql {
     }
 
     Location oldest() {
-      return jobs.get(jobs.size() - 1);
+      return jobs.getLast();
     }
   }
 
