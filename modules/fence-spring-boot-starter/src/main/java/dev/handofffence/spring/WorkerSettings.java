@@ -14,7 +14,8 @@ import org.springframework.core.task.VirtualThreadTaskExecutor;
  * @param concurrency Maximum concurrent attempts. Defaults to 32.
  * @param connectionPoolSize Maximum size of the connection pool. Defaults to the size that the pool
  *     reports, or to 10 if the DataSource does not unwrap to a known pool.
- * @param virtualThreads Whether to run executors on virtual threads.
+ * @param virtualThreads Whether to run executors on virtual threads. A timeout then closes the
+ *     call's socket, so a late answer is lost and the effect stays unknown.
  * @param name Worker name shown to operators. Defaults to the process ID and HOSTNAME.
  * @param useNotifications Whether LISTEN/NOTIFY wakes an idle worker. Set it to false behind a
  *     connection pooler in transaction mode. Defaults to true.
