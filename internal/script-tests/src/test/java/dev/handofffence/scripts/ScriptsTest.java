@@ -1,10 +1,12 @@
-package dev.handofffence.documents;
+package dev.handofffence.scripts;
 
+import static dev.handofffence.scripts.StubbedProject.REPOSITORY;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.handofffence.documents.StubbedProject.Result;
+import dev.handofffence.scripts.StubbedProject.Result;
 import dev.handofffence.testing.SourceFiles;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -40,16 +42,16 @@ class ScriptsTest {
   @Test
   void everyScript_passesShellCheck() throws Exception {
     List<String> command = new ArrayList<>(List.of("shellcheck", "--check-sourced"));
-    for (Path file : SourceFiles.in(Page.REPOSITORY.resolve(".ci"), "")) {
+    for (Path file : SourceFiles.in(REPOSITORY.resolve(".ci"), "")) {
       if (Files.readString(file).startsWith("#!")) {
-        command.add(Page.of(file).name());
+        command.add(REPOSITORY.relativize(file).toString());
       }
     }
     assertThat(command).contains(".ci/check", ".ci/step");
 
     Process process =
         new ProcessBuilder(command)
-            .directory(Page.REPOSITORY.toFile())
+            .directory(REPOSITORY.toFile())
             .redirectErrorStream(true)
             .start();
 
@@ -69,7 +71,7 @@ class ScriptsTest {
 
   /** A release waits for the workflow nightly. */
   @Test
-  void everyStepButPatroni_runsInAWorkflow() {
+  void everyStepButPatroni_runsInAWorkflow() throws IOException {
     List<String> steps = new ArrayList<>(List.of("patroni"));
     steps.addAll(
         List.of(find(".github/workflows/nightly.yml", "step: \\[([^]]+)").get(0).split(",\\s+")));
@@ -297,12 +299,12 @@ class ScriptsTest {
         .orElse(result.output());
   }
 
-  private static List<String> definedSteps() {
+  private static List<String> definedSteps() throws IOException {
     return find(".ci/step", "(?m)^step_([a-z-]+)\\(");
   }
 
-  private static List<String> find(String file, String regex) {
-    String text = Page.of(Page.REPOSITORY.resolve(file)).text();
+  private static List<String> find(String file, String regex) throws IOException {
+    String text = Files.readString(REPOSITORY.resolve(file));
     return Pattern.compile(regex).matcher(text).results().map(match -> match.group(1)).toList();
   }
 }

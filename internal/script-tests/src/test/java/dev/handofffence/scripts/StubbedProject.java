@@ -1,4 +1,4 @@
-package dev.handofffence.documents;
+package dev.handofffence.scripts;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -20,6 +20,8 @@ import javax.tools.ToolProvider;
  * whose Maven is the script {@code scripts/mvn} of the test resources. Its other tools do nothing.
  */
 final class StubbedProject {
+
+  static final Path REPOSITORY = Path.of("../..");
 
   private static final List<String> FILES =
       List.of(
@@ -70,10 +72,10 @@ final class StubbedProject {
     root = folder.resolve("project");
     stub = folder.resolve("stub");
     for (String name : FILES) {
-      Path original = Page.REPOSITORY.resolve(name);
+      Path original = REPOSITORY.resolve(name);
       for (Path file :
           Files.isDirectory(original) ? SourceFiles.in(original, "") : List.of(original)) {
-        Path copy = root.resolve(Page.REPOSITORY.relativize(file));
+        Path copy = root.resolve(REPOSITORY.relativize(file));
         Files.createDirectories(copy.getParent());
         Files.copy(file, copy, StandardCopyOption.COPY_ATTRIBUTES);
       }

@@ -1,8 +1,10 @@
-package dev.handofffence.documents;
+package dev.handofffence.scripts;
 
+import static dev.handofffence.scripts.StubbedProject.REPOSITORY;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.testing.SourceFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,13 +26,19 @@ class PrepareReleaseTest {
   private static final String ARGUMENTS =
       "v99.0.0 --namespace org.example.a-b --security-contact security@example.org";
 
-  private final List<Page> originals = new ArrayList<>(Page.withSuffix(".md", "pom.xml"));
+  private record Page(String name, String text) {}
+
+  private final List<Page> originals = new ArrayList<>();
   private Path copy;
 
   @BeforeEach
   void copyFiles(@TempDir Path folder) throws IOException {
     copy = folder;
-    originals.add(Page.of(Page.REPOSITORY.resolve(SCRIPT)));
+    for (String suffix : List.of(".md", "pom.xml", "prepare-release")) {
+      for (Path file : SourceFiles.in(REPOSITORY, suffix)) {
+        originals.add(new Page(REPOSITORY.relativize(file).toString(), Files.readString(file)));
+      }
+    }
     for (Page page : originals) {
       Path file = copy.resolve(page.name());
       Files.createDirectories(file.getParent());
