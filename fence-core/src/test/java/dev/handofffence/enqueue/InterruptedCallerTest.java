@@ -52,7 +52,8 @@ class InterruptedCallerTest {
         Connection _ = pool.source().getConnection()) {
       WorkQueue queue = store.queue(pool.source());
 
-      assertNamesTheInterrupt(whileInterrupted(Thread.ofPlatform(), () -> queue.find(contract, "a")));
+      assertNamesTheInterrupt(
+          whileInterrupted(Thread.ofPlatform(), () -> queue.find(contract, "a")));
     }
   }
 

@@ -206,7 +206,9 @@ class InstallationTest {
 
   private void runFlyway() {
     var flyway = Flyway.configure();
-    flyway.getConfigurationExtension(PostgreSQLConfigurationExtension.class).setTransactionalLock(false);
+    flyway
+        .getConfigurationExtension(PostgreSQLConfigurationExtension.class)
+        .setTransactionalLock(false);
     flyway
         .dataSource(as(migrator))
         .locations("classpath:durable/migration")
