@@ -7,7 +7,7 @@ DO $$ BEGIN PERFORM durable.begin_migration(
     '{durable.schedule,durable.work,durable.dispatch,durable.label,durable.unmatched_outcome}'); END $$;
 SET LOCAL citus.enable_ddl_propagation = off;
 
--- The checks are NOT VALID for good. The existing rows are known to pass, PostgreSQL checks each new one, and the
+-- The checks are NOT VALID permanently. The existing rows are known to pass, PostgreSQL checks each new one, and the
 -- planner draws no conclusion from a constraint that is not validated.
 ALTER TABLE durable.work
     ALTER idempotency_key DROP NOT NULL,
