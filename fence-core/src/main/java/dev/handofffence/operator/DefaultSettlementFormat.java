@@ -1,140 +1,90 @@
 package dev.handofffence.operator;
 
+import static dev.handofffence.internal.operations.statement.Mapping.defaultName;
+import static dev.handofffence.internal.operations.statement.Mapping.normalize;
 import static dev.handofffence.internal.validation.Arguments.invalid;
 import static dev.handofffence.internal.validation.Arguments.once;
 
 import dev.handofffence.Amount;
+import dev.handofffence.internal.operations.statement.AmountNotation;
+import dev.handofffence.internal.operations.statement.Mapping;
+import dev.handofffence.internal.operations.statement.ReportLines;
+import dev.handofffence.internal.operations.statement.RowFilter;
 import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigDecimal;
 import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
-import java.text.Normalizer;
-import java.util.EnumMap;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
+import java.util.function.Consumer;
 
-/**
- * The implementation of {@link SettlementFormat}.
- *
- * @param names the columns that were given a name
- * @param statuses the values that were given a meaning, {@linkplain #normalize normalized}
- * @param amounts empty if amounts are not read
- */
-record DefaultSettlementFormat(
-    Map<Column, String> names,
-    Map<String, Status> statuses,
-    boolean isAllApplied,
-    boolean trustsStatuses,
-    Optional<AmountNotation> amounts,
-    Optional<Character> paymentSign,
-    Optional<String> paymentDirection,
-    Optional<String> currency,
-    Charset encoding)
-    implements SettlementFormat {
+/** The implementation of {@link SettlementFormat}. */
+record DefaultSettlementFormat(Mapping mapping) implements SettlementFormat {
 
-  static final SettlementFormat DEFAULT =
-      new DefaultSettlementFormat(
-          Map.of(),
-          Map.of(),
-          false,
-          false,
-          Optional.empty(),
-          Optional.empty(),
-          Optional.empty(),
-          Optional.empty(),
-          StandardCharsets.UTF_8);
+  static final SettlementFormat DEFAULT = new DefaultSettlementFormat(new Mapping.Draft().build());
 
-  private static final Pattern INSIGNIFICANT = Pattern.compile("[\\s\\p{Z}\\p{Cf}_-]");
-
-  /** Returns the form in which column names and statuses are compared. */
-  static String normalize(String text) {
-    return INSIGNIFICANT
-        .matcher(Normalizer.normalize(text, Normalizer.Form.NFC))
-        .replaceAll("")
-        .toLowerCase(Locale.ROOT);
+  private SettlementFormat with(Consumer<Mapping.Draft> change) {
+    Mapping.Draft draft = mapping.toDraft();
+    change.accept(draft);
+    return new DefaultSettlementFormat(draft.build());
   }
 
   @Override
   public SettlementFormat column(Column column, String name) {
-    String known = names.get(column);
     if (normalize(name).isEmpty()) {
       throw invalid("the name of the column " + defaultName(column) + " must not be empty");
-    } else if (name.equals(known)) {
-      return this;
-    } else if (known != null && column == Column.AMOUNT) {
-      throw invalid(
-          "the column amount is already named %s. Of two columns for debits and credits, name that of the jobs' payments amount, and the other opposite_amount"
-              .formatted(known));
-    } else if (known != null) {
-      throw invalid("the column %s is already named %s".formatted(defaultName(column), known));
     }
-    Map<Column, String> changed = new EnumMap<>(Column.class);
-    changed.putAll(names);
-    changed.put(column, name);
-    return new DefaultSettlementFormat(
-        changed,
-        statuses,
-        isAllApplied,
-        trustsStatuses,
-        amounts,
-        paymentSign,
-        paymentDirection,
-        currency,
-        encoding);
+    return naming(column, name);
+  }
+
+  @Override
+  public SettlementFormat without(Column column) {
+    return naming(column, "");
+  }
+
+  private SettlementFormat naming(Column column, String name) {
+    String known = mapping.names().getOrDefault(Objects.requireNonNull(column, "column"), name);
+    if (known.equals(name)) {
+      return with(draft -> draft.names.put(column, name));
+    }
+    throw invalid(
+        "the column %s is already %s%s"
+            .formatted(
+                defaultName(column),
+                known.isEmpty() ? "left out" : "named " + known,
+                column == Column.AMOUNT
+                    ? ". Of two columns for debits and credits, name that of the jobs' payments amount, and the other opposite_amount"
+                    : ""));
   }
 
   @Override
   public SettlementFormat status(String value, Status meaning) {
-    Map<String, Status> changed = new HashMap<>(statuses);
-    Status known = changed.put(normalize(value), Objects.requireNonNull(meaning, "meaning"));
-    if (known != null && known != meaning) {
+    Objects.requireNonNull(meaning, "meaning");
+    Status known = mapping.statuses().getOrDefault(normalize(value), meaning);
+    if (known != meaning) {
       throw invalid("the status \"%s\" already means %s".formatted(value, defaultName(known)));
     }
-    return new DefaultSettlementFormat(
-        names,
-        changed,
-        isAllApplied,
-        trustsStatuses,
-        amounts,
-        paymentSign,
-        paymentDirection,
-        currency,
-        encoding);
+    return with(draft -> draft.statuses.put(normalize(value), meaning));
+  }
+
+  @Override
+  public SettlementFormat only(String column, String value) {
+    return with(draft -> draft.selected.add(RowFilter.of(column, value)));
+  }
+
+  @Override
+  public SettlementFormat ignore(String column, String value) {
+    return with(draft -> draft.ignored.add(RowFilter.of(column, value)));
   }
 
   @Override
   public SettlementFormat allApplied() {
-    return new DefaultSettlementFormat(
-        names,
-        statuses,
-        true,
-        trustsStatuses,
-        amounts,
-        paymentSign,
-        paymentDirection,
-        currency,
-        encoding);
+    return with(draft -> draft.isAllApplied = true);
   }
 
   @Override
   public SettlementFormat trustStatuses() {
-    return new DefaultSettlementFormat(
-        names,
-        statuses,
-        isAllApplied,
-        true,
-        amounts,
-        paymentSign,
-        paymentDirection,
-        currency,
-        encoding);
+    return with(draft -> draft.trustsStatuses = true);
   }
 
   @Override
@@ -151,17 +101,8 @@ record DefaultSettlementFormat(
   }
 
   private SettlementFormat reading(AmountNotation notation) {
-    Optional<AmountNotation> only = Optional.of(once("notation of amounts", amounts, notation));
-    return new DefaultSettlementFormat(
-        names,
-        statuses,
-        isAllApplied,
-        trustsStatuses,
-        only,
-        paymentSign,
-        paymentDirection,
-        currency,
-        encoding);
+    AmountNotation only = once("notation of amounts", mapping.amounts(), notation);
+    return with(draft -> draft.amounts = Optional.of(only));
   }
 
   @Override
@@ -169,17 +110,8 @@ record DefaultSettlementFormat(
     if (sign != '-' && sign != '+' && sign != 'C') {
       throw invalid("the sign of payments must be -, + or C");
     }
-    Optional<Character> only = Optional.of(once("sign of payments", paymentSign, sign));
-    return new DefaultSettlementFormat(
-        names,
-        statuses,
-        isAllApplied,
-        trustsStatuses,
-        amounts,
-        only,
-        paymentDirection,
-        currency,
-        encoding);
+    Character only = once("sign of payments", mapping.paymentSign(), sign);
+    return with(draft -> draft.paymentSign = Optional.of(only));
   }
 
   @Override
@@ -187,86 +119,28 @@ record DefaultSettlementFormat(
     if (value.isBlank()) {
       throw invalid("the direction of payments must not be empty");
     }
-    Optional<String> only =
-        Optional.of(once("direction of payments", paymentDirection, value.strip()));
-    return new DefaultSettlementFormat(
-        names,
-        statuses,
-        isAllApplied,
-        trustsStatuses,
-        amounts,
-        paymentSign,
-        only,
-        currency,
-        encoding);
+    return with(draft -> draft.paymentDirections.add(value.strip()));
   }
 
   @Override
   public SettlementFormat currency(String code) {
     String known = Amount.of(BigDecimal.ZERO, code).currency().getCurrencyCode();
-    return new DefaultSettlementFormat(
-        names,
-        statuses,
-        isAllApplied,
-        trustsStatuses,
-        amounts,
-        paymentSign,
-        paymentDirection,
-        Optional.of(known),
-        encoding);
+    return with(draft -> draft.currency = Optional.of(known));
   }
 
   @Override
   public SettlementFormat encoding(Charset charset) {
     Objects.requireNonNull(charset, "charset");
-    return new DefaultSettlementFormat(
-        names,
-        statuses,
-        isAllApplied,
-        trustsStatuses,
-        amounts,
-        paymentSign,
-        paymentDirection,
-        currency,
-        charset);
+    return with(draft -> draft.encoding = charset);
   }
 
   @Override
   public SettlementFile read(InputStream bytes) throws IOException {
-    if (names.containsKey(Column.DIRECTION) && paymentDirection.isEmpty()) {
-      throw invalid("to read the direction, give that of the jobs' payments (--payment-direction)");
-    } else if (amounts.isEmpty()
-        && (names.containsKey(Column.AMOUNT)
-            || names.containsKey(Column.CURRENCY)
-            || names.containsKey(Column.OPPOSITE_AMOUNT)
-            || paymentSign.isPresent()
-            || currency.isPresent())) {
-      throw invalid(
-          "to read amounts, declare their decimal mark (--decimal-mark), or that they are in minor units (--minor-units)");
-    }
     try {
-      return new ReportLines(this, CsvRows.open(bytes, encoding, requiredNames()));
+      return ReportLines.open(mapping, bytes);
     } catch (NoClassDefFoundError e) {
       throw new IllegalStateException(
           "Reading a settlement file needs the dependency de.siegmar:fastcsv", e);
     }
-  }
-
-  /** Returns the name under which a column is looked for. */
-  String nameOf(Column column) {
-    return names.getOrDefault(column, defaultName(column));
-  }
-
-  /** Returns the names by which the header is recognized. */
-  private List<String> requiredNames() {
-    return Stream.of(Column.values())
-        .filter(column -> column == Column.REFERENCE || names.containsKey(column))
-        .map(this::nameOf)
-        .distinct()
-        .toList();
-  }
-
-  static String defaultName(Enum<?> constant) {
-    return constant.name().toLowerCase(Locale.ROOT);
   }
 }

@@ -23,17 +23,30 @@ import java.nio.charset.Charset;
  * }</pre>
  *
  * <p>The separator can be a comma, a semicolon, a tab or a vertical bar. The header is the first
- * line that has the reference and all named columns. Lines above it and empty lines are skipped. So
- * are other columns, unless they {@linkplain #trustStatuses may change a line's meaning}. Column
- * names and statuses are compared without letter case, spaces, hyphens and underscores.
+ * line that has all named columns, and the reference or the provider key. Lines above it and empty
+ * lines are skipped. Column names, statuses and the values that select rows are compared without
+ * letter case, spaces, hyphens and underscores.
+ *
+ * <p>Nothing is concluded from a column that the format does not read. A file that has one is
+ * refused unless the format declares two things:
+ *
+ * <ul>
+ *   <li>Which lines have failed: a {@linkplain Column#STATUS status}, or {@link #allApplied}.
+ *   <li>Which lines are credits: {@link #paymentSign}, {@link #paymentDirection}, {@link
+ *       Column#OPPOSITE_AMOUNT}, or {@link #trustStatuses}.
+ * </ul>
+ *
+ * <p>A row with neither a reference nor a key is {@linkplain SettlementFile#ignored ignored}. So is
+ * a footer, which has no key, and lacks its status or amount. A refusal of the format shows the
+ * file's columns with a few of their values, which may be personal data.
  */
 public sealed interface SettlementFormat permits DefaultSettlementFormat {
 
   /** What a column holds. Unless it is given another name, it has the name of its constant. */
   enum Column {
-    /** The provider's ID of the operation. Only this column is required. */
+    /** The provider's ID of the operation. A file needs this column or the provider key. */
     REFERENCE,
-    /** The key that was sent, with or without hyphens. Any other text counts as no key. */
+    /** The key that was sent, alone or {@linkplain SettlementLine#providerKeyIn within a text}. */
     PROVIDER_KEY,
     /** What became of the operation. */
     STATUS,
@@ -54,7 +67,14 @@ public sealed interface SettlementFormat permits DefaultSettlementFormat {
     /** The ISO 4217 code of the amount's currency. */
     CURRENCY,
     /** The provider's {@linkplain SettlementLine#lineId(String) ID of the line} itself. */
-    LINE_ID
+    LINE_ID,
+    /**
+     * The {@linkplain SettlementLine#originalAmount(dev.handofffence.Amount) amount before a
+     * conversion}, which may be empty. It is read only if it is named.
+     */
+    ORIGINAL_AMOUNT,
+    /** The currency of {@link #ORIGINAL_AMOUNT}. It is read only if it is named. */
+    ORIGINAL_CURRENCY
   }
 
   /** What a status means. Unless it is given another meaning, the name of a constant means it. */
@@ -80,12 +100,48 @@ public sealed interface SettlementFormat permits DefaultSettlementFormat {
    * Names a column, which the file must then have.
    *
    * @param column what the column holds
-   * @param name its name in the header
+   * @param name its name in the header, or its number, counted from 1. A format that has only
+   *     numbers, including one for the reference or the provider key, reads a file without a header.
    * @return a copy with this column
    * @throws FenceException {@link Problem#INVALID_REQUEST} if the column already has another name
    */
   @CheckReturnValue
   SettlementFormat column(Column column, String name);
+
+  /**
+   * States that the file lacks a column, even if its header has that name. A bank may call the
+   * remittance text "Reference", for example.
+   *
+   * @param column what no column holds
+   * @return a copy that does not read this column
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the column already has a name
+   */
+  @CheckReturnValue
+  SettlementFormat without(Column column);
+
+  /**
+   * Ignores the rows that have a value in a column, whatever their status. A key in such a row
+   * still stops the {@linkplain SettlementAdmin#release release} of its job.
+   *
+   * @param column the name or number of any column, which the file must then have
+   * @param value the whole cell, in which an asterisk stands for any text
+   * @return a copy that also ignores these rows
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the name is empty
+   */
+  @CheckReturnValue
+  SettlementFormat ignore(String column, String value);
+
+  /**
+   * {@linkplain #ignore Ignores} the rows that lack a value in a column. After several calls, a row
+   * needs one of the given values in each of the given columns.
+   *
+   * @param column the name or number of any column, which the file must then have
+   * @param value the whole cell, in which an asterisk stands for any text
+   * @return a copy that selects these rows
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the name is empty
+   */
+  @CheckReturnValue
+  SettlementFormat only(String column, String value);
 
   /**
    * Gives a value of the status column its meaning.
@@ -108,18 +164,9 @@ public sealed interface SettlementFormat permits DefaultSettlementFormat {
   SettlementFormat allApplied();
 
   /**
-   * States that no unmapped column shows a credit or a partial return. Without this statement, a
-   * file is refused if such a column evidently may:
-   *
-   * <ul>
-   *   <li>It is named {@code direction}.
-   *   <li>It marks an applied or pending line as a credit: with a word such as Credit, or with an
-   *       abbreviation such as C, Cr., H or IN if most of its cells are such marks.
-   *   <li>It is the second of two columns such as Debit and Credit, and has such a line's amount.
-   *   <li>Amounts are not read, and most of its cells in those lines are numbers, which have both
-   *       signs, a plus or a mark such as CR.
-   *   <li>Amounts are not read, and it has an amount in a reversed line.
-   * </ul>
+   * States that the file has no credits, so that every applied or pending line is a payment. If
+   * amounts are not read, it also states that every reversed line undoes its whole payment. <b>If
+   * this is false, money that came back counts as paid.</b>
    *
    * @return a copy with this statement
    */
@@ -166,12 +213,11 @@ public sealed interface SettlementFormat permits DefaultSettlementFormat {
   /**
    * Says which value the jobs' payments have in the {@linkplain Column#DIRECTION direction column}.
    * An applied or pending line with another value is {@link SettlementLine#opposite}, and one
-   * without a value is refused.
+   * without a value is refused. Call this once for each value of the payments.
    *
    * @param value such as {@code D}; letter case makes no difference
    * @return a copy that reads the direction
-   * @throws FenceException {@link Problem#INVALID_REQUEST} if the value is empty, or the format
-   *     already has another one
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if the value is empty
    */
   @CheckReturnValue
   SettlementFormat paymentDirection(String value);

@@ -1,5 +1,10 @@
 package dev.handofffence.internal.store;
 
+import java.util.regex.Pattern;
+import java.util.Set;
+import java.util.List;
+import java.util.LinkedHashSet;
+import java.util.HexFormat;
 import java.nio.ByteBuffer;
 import java.util.UUID;
 
@@ -9,6 +14,10 @@ import java.util.UUID;
  * these keys, so the encoding must not change.
  */
 public final class ProviderKey {
+  public static final int DIGITS = 32;
+
+  private static final Pattern GAPS = Pattern.compile("[-\\h\\v]");
+
   private ProviderKey() {}
 
   /**
@@ -33,5 +42,31 @@ public final class ProviderKey {
     long withVersion = (digest.getLong() & ~0xF000L) | 0x4000L;
     long withVariant = (digest.getLong() >>> 2) | Long.MIN_VALUE;
     return new UUID(withVersion, withVariant);
+  }
+
+  /**
+   * Returns every part of a text that has the form of a key. Banks drop hyphens, change the case,
+   * wrap lines, and write other text right beside a key, so the parts can overlap.
+   */
+  public static List<UUID> findIn(String text) {
+    if (text.length() < DIGITS) {
+      return List.of();
+    }
+    String joined = GAPS.matcher(text).replaceAll("");
+    Set<UUID> keys = new LinkedHashSet<>();
+    int run = 0;
+    for (int end = 1; end <= joined.length(); end++) {
+      run = HexFormat.isHexDigit(joined.charAt(end - 1)) ? run + 1 : 0;
+      if (run >= DIGITS) {
+        UUID key =
+            new UUID(
+                HexFormat.fromHexDigitsToLong(joined, end - DIGITS, end - DIGITS / 2),
+                HexFormat.fromHexDigitsToLong(joined, end - DIGITS / 2, end));
+        if (key.version() == 4 && key.variant() == 2) {
+          keys.add(key);
+        }
+      }
+    }
+    return List.copyOf(keys);
   }
 }

@@ -1,5 +1,10 @@
 package dev.handofffence.cli;
 
+import java.nio.charset.StandardCharsets;
+import java.nio.ByteBuffer;
+import java.io.InputStream;
+import java.util.regex.MatchResult;
+import dev.handofffence.FenceException;
 import dev.handofffence.operator.SettlementFormat;
 import dev.handofffence.operator.SettlementFormat.Column;
 import dev.handofffence.operator.SettlementFormat.Status;
@@ -27,11 +32,20 @@ final class FormatOptions {
 
   private static final Pattern QUOTED = Pattern.compile("\"([^\"]*)\"|'([^']*)'");
 
+  /** A method of {@link SettlementFormat}, as a refusal names it. */
+  private static final Pattern SETTING =
+      Pattern.compile(
+          "\\b(?<name>column|status|ignore|only|allApplied|trustStatuses|decimalMark|minorUnits|paymentSign|paymentDirection|currency|encoding)"
+              + "\\(((?<column>[A-Z_]+), )?(\\.\\.)?\\)");
+
+  private static final int MAX_MAPPING_BYTES = 64 * 1024;
+  private static final int MAX_MESSAGE_CHARS = 300;
+
   @Option(
       names = "--column",
       paramLabel = "COLUMN=NAME",
       description =
-          "The file's name for reference, provider_key, status, code, amount, opposite_amount, direction, currency or line_id.")
+          "The file's name or number for reference, provider_key, status, code, amount, opposite_amount, direction, currency, original_amount, original_currency or line_id. An empty name leaves it out.")
   private List<String> columns = new ArrayList<>();
 
   @Option(
@@ -41,13 +55,25 @@ final class FormatOptions {
   private List<String> statuses = new ArrayList<>();
 
   @Option(
+      names = "--ignore",
+      paramLabel = "NAME=VALUE",
+      description = "Ignores the rows with this value in this column. * stands for any text.")
+  private List<String> ignored = new ArrayList<>();
+
+  @Option(
+      names = "--only",
+      paramLabel = "NAME=VALUE",
+      description = "Ignores the rows that have none of the given values in this column.")
+  private List<String> selected = new ArrayList<>();
+
+  @Option(
       names = "--all-applied",
       description = "States that a file without a status lists only applied operations.")
   private boolean isAllApplied;
 
   @Option(
       names = "--trust-statuses",
-      description = "States that no unmapped column shows a credit or a partial return.")
+      description = "States that the file has no credits and no partial returns.")
   private boolean trustsStatuses;
 
   @Option(
@@ -71,8 +97,8 @@ final class FormatOptions {
   @Option(
       names = "--payment-direction",
       paramLabel = "VALUE",
-      description = "The value of the jobs' payments in the direction column, such as D.")
-  private @Nullable String paymentDirection;
+      description = "The value of the jobs' payments in the direction column, such as D. Repeat it for several.")
+  private List<String> paymentDirections = new ArrayList<>();
 
   @Option(
       names = "--currency",
@@ -88,9 +114,14 @@ final class FormatOptions {
 
   /** Reads a mapping file. Picocli's own argument files would split {@code a="b c"} in two. */
   static FormatOptions load(Path file, StoreCommand command) {
-    try {
+    try (InputStream in = Files.newInputStream(file)) {
+      byte[] bytes = in.readNBytes(MAX_MAPPING_BYTES + 1);
+      if (bytes.length > MAX_MAPPING_BYTES) {
+        throw command.usageError("it has over 64 KB. Is it the report?");
+      }
+      CharSequence text = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes));
       List<String> arguments = new ArrayList<>();
-      for (Matcher token = TOKEN.matcher(Files.readString(file)); token.find(); ) {
+      for (Matcher token = TOKEN.matcher(text); token.find(); ) {
         if (token.group("comment") == null && !token.group().equals("\\")) {
           arguments.add(QUOTED.matcher(token.group()).replaceAll("$1$2"));
         }
@@ -102,7 +133,10 @@ final class FormatOptions {
       throw command.usageError(
           "Cannot read the mapping %s as UTF-8: %s".formatted(file, e.getClass().getSimpleName()));
     } catch (ParameterException e) {
-      throw command.usageError("In the mapping " + file + ": " + e.getMessage());
+      String message = String.valueOf(e.getMessage());
+      throw command.usageError(
+          "In the mapping %s: %s"
+              .formatted(file, message.substring(0, Math.min(message.length(), MAX_MESSAGE_CHARS))));
     }
   }
 
@@ -111,10 +145,9 @@ final class FormatOptions {
     for (String pair : columns) {
       int split = pair.indexOf('=');
       String column = split < 0 ? "" : pair.substring(0, split);
-      format =
-          format.column(
-              constant(Column.values(), column, "--column COLUMN=NAME: COLUMN", command),
-              pair.substring(split + 1));
+      Column role = constant(Column.values(), column, "--column COLUMN=NAME: COLUMN", command);
+      String name = pair.substring(split + 1);
+      format = name.isEmpty() ? format.without(role) : format.column(role, name);
     }
     for (String pair : statuses) {
       int split = pair.lastIndexOf('=');
@@ -123,14 +156,49 @@ final class FormatOptions {
           constant(Status.values(), meaning, "--status VALUE=MEANING: MEANING", command);
       format = format.status(pair.substring(0, split), status);
     }
+    for (String pair : ignored) {
+      String[] parts = split(pair, "--ignore", command);
+      format = format.ignore(parts[0], parts[1]);
+    }
+    for (String pair : selected) {
+      String[] parts = split(pair, "--only", command);
+      format = format.only(parts[0], parts[1]);
+    }
+    for (String value : paymentDirections) {
+      format = format.paymentDirection(value);
+    }
     format = isAllApplied ? format.allApplied() : format;
     format = trustsStatuses ? format.trustStatuses() : format;
-    format = paymentDirection == null ? format : format.paymentDirection(paymentDirection);
     format = decimalMark == null ? format : format.decimalMark(decimalMark);
     format = hasMinorUnits ? format.minorUnits() : format;
     format = paymentSign == null ? format : format.paymentSign(paymentSign);
     format = currency == null ? format : format.currency(currency);
     return encoding == null ? format : format.encoding(encoding);
+  }
+
+  private static String[] split(String pair, String option, StoreCommand command) {
+    if (pair.indexOf('=') < 1) {
+      throw command.usageError("%s needs NAME=VALUE, but was '%s'.".formatted(option, pair));
+    }
+    return pair.split("=", 2);
+  }
+
+  /** Replaces each setting that a refusal of the library names with its option. */
+  static FenceException withOptions(FenceException refusal) {
+    String message = String.valueOf(refusal.getMessage());
+    String translated = SETTING.matcher(message).replaceAll(FormatOptions::option);
+    String code = refusal.problem().code() + " ";
+    return translated.equals(message)
+        ? refusal
+        : new FenceException(refusal.problem(), translated.substring(code.length()), refusal);
+  }
+
+  private static String option(MatchResult setting) {
+    String column = setting.group("column");
+    String name = setting.group("name").replaceAll("[A-Z]", "-$0");
+    return "--"
+        + name.toLowerCase(Locale.ROOT)
+        + (column == null ? "" : " " + column.toLowerCase(Locale.ROOT) + "=NAME");
   }
 
   private static <E extends Enum<E>> E constant(

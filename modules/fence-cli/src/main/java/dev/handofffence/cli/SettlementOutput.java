@@ -1,5 +1,6 @@
 package dev.handofffence.cli;
 
+import dev.handofffence.operator.SettlementFile;
 import dev.handofffence.Amount;
 import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.SettlementResult;
@@ -13,9 +14,9 @@ import java.util.Locale;
 /**
  * Prints the result of a settlement report.
  *
- * @param ignored the number of lines that the mapping has left out
+ * @param file the report, which has been read to its end
  */
-record SettlementOutput(SettlementResult result, long ignored, boolean isDryRun) {
+record SettlementOutput(SettlementResult result, SettlementFile file, boolean isDryRun) {
 
   /** Prints the counts and the totals. */
   void printSummary(PrintWriter out) {
@@ -30,11 +31,12 @@ record SettlementOutput(SettlementResult result, long ignored, boolean isDryRun)
         result.withoutJob().size(),
         result.missing().size(),
         result.contradicted().size(),
-        ignored,
+        file.ignored(),
         result.compared(),
         result.amountDifferences().size(),
         result.uncompared());
     totals().print(out, false);
+    ignoredTotals().print(out, false);
   }
 
   void print(PrintWriter out) {
@@ -45,7 +47,8 @@ record SettlementOutput(SettlementResult result, long ignored, boolean isDryRun)
   Rows json() {
     return Rows.one()
         .with("lines", result.lines())
-        .with("ignored", ignored)
+        .with("ignored", file.ignored())
+        .with("ignoredTotals", ignoredTotals())
         .with("resolved", result.resolved())
         .with("compared", result.compared())
         .with("uncompared", result.uncompared())
@@ -66,6 +69,17 @@ record SettlementOutput(SettlementResult result, long ignored, boolean isDryRun)
           .with("unmatched", number(total.withoutJob()));
     }
     return totals;
+  }
+
+  private Rows ignoredTotals() {
+    Rows rows = new Rows();
+    file.ignoredTotals().forEach(sum -> addIgnored(rows, "like payments", sum));
+    file.ignoredOppositeTotals().forEach(sum -> addIgnored(rows, "opposite", sum));
+    return rows;
+  }
+
+  private static void addIgnored(Rows rows, String direction, Amount sum) {
+    rows.row().with("ignored", direction).with("currency", sum.currency()).with("total", number(sum));
   }
 
   /** A string, because many readers of JSON would round a number. */

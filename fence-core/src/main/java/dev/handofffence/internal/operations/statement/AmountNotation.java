@@ -1,4 +1,4 @@
-package dev.handofffence.operator;
+package dev.handofffence.internal.operations.statement;
 
 import dev.handofffence.Amount;
 import java.math.BigDecimal;
@@ -11,7 +11,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** The ways in which a settlement file can write its amounts. */
-enum AmountNotation {
+public enum AmountNotation {
   DECIMAL_POINT("a number such as 1,234.56", decimal('.', ',')),
   DECIMAL_COMMA("a number such as 1.234,56", decimal(',', '.')),
   MINOR_UNITS("a whole number of minor units, such as 123456", "(?<whole>\\d{1,18})(?<fraction>)");

@@ -1,0 +1,43 @@
+package dev.handofffence.internal.operations.statement;
+
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * A row of a CSV file, whose cells have no surrounding spaces.
+ *
+ * @param number the line on which it begins, counted from 1
+ */
+record Row(long number, List<String> cells) {
+
+  /** Returns a cell, which is empty if the row ends before it. */
+  String cell(int position) {
+    return position < cells.size() ? cells.get(position) : "";
+  }
+
+  /** Returns the number of cells without the empty ones at the end. */
+  int filledWidth() {
+    int width = cells.size();
+    while (width > 0 && cells.get(width - 1).isEmpty()) {
+      width--;
+    }
+    return width;
+  }
+
+  FenceException refusal(String rule) {
+    return new FenceException(
+        Problem.INVALID_REQUEST,
+        "Line %d of the report cannot be used: %s. Nothing was changed.".formatted(number, rule));
+  }
+
+  /** Returns a value of this row, or refuses the row if the value is invalid. */
+  <T> T checked(String rule, Supplier<T> value) {
+    try {
+      return value.get();
+    } catch (FenceException _) {
+      throw refusal(rule);
+    }
+  }
+}
