@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import java.util.Optional;
 import dev.handofffence.Amount;
 import java.util.List;
 import java.util.UUID;
@@ -26,7 +27,11 @@ public interface SettlementResult {
   /** {@return the lines that match no job, whatever their status, without copies} */
   List<SettlementLine> withoutJob();
 
-  /** {@return the jobs that succeeded in the period, and that no report has listed} */
+  /**
+   * {@return the payments of the period that this report lacks} These are the jobs that succeeded in
+   * the period, and that no statement has listed. If a job was also sent in the period, it is
+   * missing even if another statement has listed it, but it then has no conflict.
+   */
   List<Job> missing();
 
   /**
@@ -92,11 +97,23 @@ public interface SettlementResult {
     /** {@return the sum of the pending lines} */
     Amount pending();
 
-    /** {@return the sum of the reversed and the opposite lines} */
+    /** {@return the sum of the reversed lines, and of the opposite lines that have a job} */
     Amount reversed();
 
-    /** {@return the part of the other three sums that matches no job} */
+    /** {@return the part of the applied and the pending sum that matches no job} */
     Amount withoutJob();
+
+    /** {@return the sum of the opposite lines without a job, such as a customer's credit} */
+    Amount oppositeWithoutJob();
+
+    /**
+     * {@return the part of the applied and the pending sum that counts as fees} A fee is a smaller
+     * line of a job, beside one with exactly the job's amount.
+     */
+    Amount fees();
+
+    /** {@return the sum of the {@linkplain Job#amount amounts} of the missing jobs} */
+    Amount missing();
   }
 
   /**
@@ -120,5 +137,11 @@ public interface SettlementResult {
 
     /** {@return the operation that is stored for the job and those in the report, sorted} */
     List<String> references();
+
+    /**
+     * {@return the job's amount} It is empty if the job has none, or if the operator lacks the
+     * store's keys. It may also be empty if the job's lines have no amounts.
+     */
+    Optional<Amount> amount();
   }
 }

@@ -35,13 +35,14 @@ class SettlementGuideTest {
 
   static final SettlementFormat BANK =
       SettlementFormat.csv()
-          .column(Column.REFERENCE, "Bank reference")
-          .column(Column.PROVIDER_KEY, "End-to-end ID")
+          .column(Column.PROVIDER_KEY, "Text")
+          .column(Column.REFERENCE, "Booking")
           .column(Column.STATUS, "Info")
           .status("Booked", Status.APPLIED)
           .status("Not yet booked", Status.PENDING)
-          .status("Closing balance", Status.IGNORE)
+          .column(Column.AMOUNT, "Amount")
           .decimalMark(',')
+          .currency("EUR")
           .paymentSign('-');
 
   SettlementResult check(InputStream csv, Instant from, Instant to) throws IOException {
@@ -64,9 +65,9 @@ class SettlementGuideTest {
         .runOnce(1, Duration.ofMinutes(5));
     String csv =
         """
-        Bank reference;End-to-end ID;Info;Amount;Currency
-        B1;%s;Booked;-1.250,00;EUR
-        ;;Closing balance;80,00;EUR
+        Date;Booking;Text;Amount;Info
+        05.01.27;B-1;EREF+%s SVWZ+Payout;-1.250,00;Booked
+        05.01.27;;Office rent;-900,00;Booked
         """
             .formatted(store.queue().find(PAYOUT, "week-1").orElseThrow().providerKey());
 

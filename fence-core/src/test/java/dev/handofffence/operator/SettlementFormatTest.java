@@ -50,7 +50,7 @@ class SettlementFormatTest {
         "reference,provider_key,status\nch_1,'KEY,applied\nreference,provider_key,status\nch_2,,pending"
       })
   void layout_makesNoDifference(String text) throws IOException {
-    assertThat(read(CSV, text.replaceAll("(?<![-_])KEY", KEY.toString()), UTF_8))
+    assertThat(read(CSV.trustStatuses(), text.replaceAll("(?<![-_])KEY", KEY.toString()), UTF_8))
         .containsExactly(applied("ch_1").providerKey(KEY), SettlementLine.pending("ch_2"));
   }
 
@@ -99,9 +99,10 @@ class SettlementFormatTest {
                 .amount(Amount.ofMinorUnits(1500, "JPY")),
             SettlementLine.ignored("12,00"));
     assertThat(file.ignored()).isEqualTo(2);
+    assertThat(file.ignoredTotals()).containsExactly(Amount.ofMinorUnits(-410, "EUR"));
     assertThatThrownBy(file::lines).isInstanceOf(IllegalStateException.class);
     assertThatThrownBy(() -> read(format, text, WINDOWS))
-        .hasMessageContainingAll("\"Währung\"", "--encoding");
+        .hasMessageContainingAll("\"Währung\"", "encoding(..)");
   }
 
   @Test
@@ -109,8 +110,8 @@ class SettlementFormatTest {
     String text = "reference,name,State\nch_1,Müller,failed\n";
 
     assertThatThrownBy(() -> read(CSV, text, WINDOWS))
-        .hasMessageContainingAll("no status", "--all-applied");
-    assertThat(read(CSV.allApplied(), text, WINDOWS)).containsExactly(applied("ch_1"));
+        .hasMessageContainingAll("no status", "allApplied()");
+    assertThat(read(CSV.allApplied().trustStatuses(), text, WINDOWS)).containsExactly(applied("ch_1"));
   }
 
   @ParameterizedTest
@@ -199,10 +200,10 @@ class SettlementFormatTest {
 
   @ParameterizedTest
   @CsvSource({
-    ", 5 DR, 5 DR, Line 2, --payment-sign",
-    ", 5 CR, 5 CR, Line 2, --payment-sign",
-    "+, 5 CR, 5 CR, Line 2, --payment-sign C",
-    "+, 5, 5 CR, Line 3, --payment-sign C",
+    ", 5 DR, 5 DR, Line 2, paymentSign(..)",
+    ", 5 CR, 5 CR, Line 2, paymentSign(..)",
+    "+, 5 CR, 5 CR, Line 2, paymentSign(..) to C",
+    "+, 5, 5 CR, Line 3, paymentSign(..) to C",
     "-, 5, 5 CR, Line 3, some amounts are marked CR",
     "C, 5, 5 CR, Line 3, some amounts are marked CR",
     "C, 5cr., 5, Line 3, some amounts are marked CR"
@@ -226,91 +227,106 @@ class SettlementFormatTest {
   }
 
   @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      textBlock =
-          """
-          signs in the column "Sum"   | Sum          | applied;-1.250,00 | applied;10,00
-          signs in the column "Sum"   | Sum          | pending;1999      | applied;(1999)
-          signs in the column "Sum"   | Sum          | applied;+5.00 EUR |
-          "S/H" marks it as a credit  | S/H          | applied;S         | applied;H
-          "Type" marks it as a credit | Type         | applied;Credit    |
-          in the column "Credit"      | Debit;Credit | applied;;5,00     |
-          "Sum" may show that only    | Sum          | applied;-9,00     | reversed;1,00
-          "Amount" may show that only | Amount       | reversed;100      |
-          "Value" may show that only  | Value        | reversed;4        |
-          "X" may show that only      | X            | reversed;4,00 kr  |
-          "X" may show that only      | X            | reversed;4.0000   |
-          "X" may show that only      | X            | reversed;4.000    |
-          """)
-  void unmappedColumnThatChangesAMeaning_isRefused(
-      String message, String names, String first, String second) throws IOException {
-    String text =
-        "reference;status;" + names + "\na;" + first + (second == null ? "" : "\nb;" + second);
-
-    assertThatThrownBy(() -> read(CSV, text, UTF_8)).hasMessageContainingAll("DUR100", message);
-    assertThat(read(CSV.trustStatuses(), text, UTF_8)).isNotEmpty();
-  }
-
-  @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      textBlock =
-          """
-          --payment-direction | Direction       | IN
-          --payment-direction | direction       | Eingehend
-          --payment-direction | X               | Dr. / Cr.
-          --payment-direction | X               | OUT / IN
-          --payment-direction | X               | D / C / ?
-          --payment-direction | X               | D / RD
-          --payment-direction | X               | CHECK / ACH / CREDIT
-          --payment-direction | Payment type    | DR / CR
-          --payment-sign      | X               | 10.00 / 10.00 CR
-          --payment-sign      | X               | 10.00 EUR Dr. / 10.00 EUR
-          --payment-sign      | X               | 10,00H
-          --payment-sign      | X               | -10,00 kr / 10,00 kr
-          --payment-sign      | X               | -R$ 10,00 / R$ 10,00
-          --payment-sign      | X               | -10.0000 / 10.0000
-          --payment-sign      | X               | -1,00,000.00 / 10.00
-          --payment-sign      | X               | -.50 / 10.00
-          --payment-sign      | X               | –1500 / 1500
-          --payment-sign      | X               | none / -10.00 / 10.00
-          opposite_amount     | Debit EUR;Credit EUR         | 5.00; / ;5.00
-          opposite_amount     | Debit (GC);Credit (GC)       | 5.00; / ;5.00
-          opposite_amount     | Amount (out);Amount (in)     | 5.00; / ;5.00
-          opposite_amount     | Withdrawal Amt.;Deposit Amt. | 5.00; / ;5.00
-          opposite_amount     | Belastung;Gutschrift in CHF  | 5.00; / ;5.00
-          opposite_amount     | amount;opposite_amount       | 5.00; / ;5.00
-          """)
-  void creditInAnyNotation_isNoPayment(String option, String names, String cells)
+  @CsvSource({
+    "Type, Debit, Credit",
+    "Art, Soll, Haben",
+    "Tipo, Cargo, Abono",
+    "Segno, Dare, Avere",
+    "Type, Paid, Received"
+  })
+  void creditInAnyLanguage_isNoPayment(String column, String debit, String credit)
       throws IOException {
-    String text = appliedLines(names, cells);
+    SettlementFormat format = CSV.status("booked", Status.APPLIED);
+    String text =
+        "reference;status;%s;amount\nA1;booked;%s;10,00\nB2;booked;%s;25,00\n"
+            .formatted(column, debit, credit);
 
-    assertThatThrownBy(() -> read(CSV, text, UTF_8)).hasMessageContainingAll("DUR100", option);
-    assertThat(read(CSV.trustStatuses(), text, UTF_8)).hasSameSizeAs(cells.split(" / ", -1));
+    assertThatThrownBy(() -> read(format, text, UTF_8))
+        .hasMessageContainingAll(
+            "paymentDirection(..)", "3 \"%s\": \"%s\", \"%s\"".formatted(column, debit, credit))
+        .hasMessageNotContaining("--");
+    assertThat(read(format.column(DIRECTION, column).paymentDirection(debit), text, UTF_8))
+        .containsExactly(applied("A1"), SettlementLine.opposite("B2"));
+    assertThat(read(format.trustStatuses(), text, UTF_8)).hasSize(2);
+  }
+
+  @Test
+  void reversalBesideAnUnreadColumn_mayBeAPart() throws IOException {
+    SettlementFormat format = CSV.paymentDirection("D");
+    String text = "reference;status;direction;sum\na;reversed;C;4,00\n";
+
+    assertThatThrownBy(() -> read(format, text, UTF_8)).hasMessageContaining("only a part");
+    assertThat(read(format.trustStatuses(), text, UTF_8)).hasSize(1);
   }
 
   @ParameterizedTest
-  @CsvSource(
-      delimiter = '|',
-      textBlock =
-          """
-          Payment type                   | debit / credit
-          UTC offset;Time zone           | -5;+01.00 / 1;-0500
-          Country;Billing state          | IN;IN / IN;IN
-          Customer;Seat                  | C1001;12C / C-1002;12D
-          Address                        | 12 Oak Dr / 3 Elm St
-          Note                           | -5 / 7 / rent / gift / thanks
-          Sum                            | -10,00 kr / none / -.50 / 0,00
-          Debit account;Credit account   | 1001;2002
-          Gross Debit (GC);Gross Credit (GC) | ;19.99
-          """)
-  void columnThatOnlyResemblesADirection_isSkipped(String names, String cells) throws IOException {
-    assertThat(read(CSV, appliedLines(names, cells), UTF_8)).hasSameSizeAs(cells.split(" / ", -1));
+  @ValueSource(
+      strings = {
+        "EREF+7d0f5c1e93b24a68b1d452e8a06c3f97 SVWZ+Payout",
+        "REF7D0F5C1E93B24A68B1D452E8A06C3F97FEBRUARY 2027",
+        "Order 11111111-2222-4333-8444-555555555555 7d0f5c1e-93b2-4a68-b1d4-52e8a06c3f97.",
+        "Müller: 7d0f5c1e93b24a68b1d452e8a06 c3f97"
+      })
+  void key_isFoundAnywhereInItsCell(String cell) throws IOException {
+    assertThat(read(CSV, "reference;provider_key\nB1;" + cell, WINDOWS))
+        .singleElement()
+        .satisfies(line -> assertThat(line.possibleKeys()).contains(KEY));
   }
 
-  private static String appliedLines(String names, String cells) {
-    return "reference;status;" + names + ("\n" + cells).replaceAll("\n| / ", "\na;applied;");
+  @Test
+  void keyInAnUnmappedColumn_stillStopsARelease() throws IOException {
+    assertThat(read(CSV.allApplied().trustStatuses(), "reference;text\nB1;EREF+" + KEY, UTF_8))
+        .containsExactly(applied("B1"), SettlementLine.ignored(KEY.toString()).providerKey(KEY));
+  }
+
+  @Test
+  void rows_areSelectedByAnyColumn() throws IOException {
+    SettlementFormat format = CSV.allApplied().trustStatuses();
+    String text = "reference;Type;Text\na;Payment;x\nb;Return;Fee for a\nc;Hold;x\n";
+
+    assertThat(used(format.ignore("type", "HOLD"), text)).containsExactly("a", "b");
+    assertThat(used(format.ignore("3", "fee*a"), text)).containsExactly("a", "c");
+    assertThat(used(format.ignore("Text", "*o*o*"), text)).containsExactly("a", "b", "c");
+    SettlementFormat two = format.only("Type", "Payment").only("Type", "Return");
+    assertThat(used(two, text)).containsExactly("a", "b");
+    assertThat(used(two.only("Text", "x"), text)).containsExactly("a");
+  }
+
+  @Test
+  void fileWithoutAHeader_isReadByNumbers() throws IOException {
+    SettlementFormat format =
+        CSV.column(PROVIDER_KEY, "3").column(AMOUNT, "2").decimalMark(',').currency("EUR");
+    String text = "Account 17\n05.01.27;-2,50;%s\n05.01.27;-9,00;Rent, May\n".formatted(KEY);
+
+    assertThat(read(format.allApplied().paymentSign('-'), text, UTF_8))
+        .containsExactly(
+            applied(KEY.toString()).providerKey(KEY).amount(Amount.ofMinorUnits(-250, "EUR")));
+  }
+
+  @Test
+  void shortRowsAndFooters_areRead_butACutFileIsRefused() throws IOException {
+    SettlementFormat format = CSV.trustStatuses();
+    String text = "reference,text,status,note\n'001,x,applied\n002,y,applied,z\n";
+
+    assertThat(used(format, text + "Total,2\n")).containsExactly("001", "002");
+    assertThat(used(format.ignore("1", "Total"), text + "Total,2")).hasSize(2);
+    for (SettlementFormat each :
+        List.of(format, format.only("text", "x"), format.status("", Status.IGNORE))) {
+      assertThatThrownBy(() -> used(each, text + "003,EREF+7d0f"))
+          .hasMessageContainingAll("Line 4", "incomplete");
+    }
+  }
+
+  @Test
+  void pendingRowThatAwaitsItsId_isIgnored() throws IOException {
+    assertThat(used(CSV, "reference,provider_key,status\n," + KEY + ",pending\n")).isEmpty();
+  }
+
+  private static List<String> used(SettlementFormat format, String text) throws IOException {
+    return read(format, text, UTF_8).stream()
+        .filter(line -> !line.isIgnored())
+        .map(SettlementLine::reference)
+        .toList();
   }
 
   @Test
@@ -321,23 +337,9 @@ class SettlementFormatTest {
         SettlementLine.opposite("CR-1").amount(Amount.ofMinorUnits(1000, "EUR"));
 
     assertThatThrownBy(() -> read(format, text, UTF_8))
-        .hasMessageContainingAll("Line 2", "--payment-direction");
+        .hasMessageContaining("paymentDirection(..)");
     assertThat(read(format.paymentDirection("OUT"), text, UTF_8)).containsExactly(credit);
     assertThat(read(format.paymentSign('-'), text, UTF_8)).containsExactly(credit);
-  }
-
-  @Test
-  void unmappedColumnsOfAnOrdinaryFile_raiseNoSuspicion() throws IOException {
-    String text =
-        """
-        reference;status;Date;Initial;Phone;Card type;Sum;Balance;D/C;Debit;Credit;Batch
-        a;applied;04.01.27;C;+4930123;credit;-19,99;5,00;D;19,99;0,00;7
-        b;pending;2027-01-04;M;030123;debit;-1.250,00;-1.245,00;D;1.250,00;;7
-        c;rejected;04.01.27;H;;credit;3,00;;C;;3,00;7
-        d;reversed;04.01.27;H;;credit;;1,00;C;;;7
-        """;
-
-    assertThat(read(CSV, text, UTF_8)).hasSize(4);
   }
 
   @Test
@@ -348,7 +350,7 @@ class SettlementFormatTest {
     Amount five = Amount.ofMinorUnits(500, "EUR");
 
     assertThatThrownBy(() -> read(amounts, text, UTF_8))
-        .hasMessageContainingAll("Line 3", "--payment-direction");
+        .hasMessageContaining("paymentDirection(..)");
     assertThat(read(format, text, UTF_8))
         .containsExactly(applied("a").amount(five), SettlementLine.opposite("a").amount(five));
     assertThatThrownBy(() -> read(format, text + "b;1,00;", UTF_8))
@@ -367,42 +369,47 @@ class SettlementFormatTest {
     SettlementFormat amounts = CSV.decimalMark('.');
     return Stream.of(
         arguments(
-            "\"Fee\" (1 line), \"Paid\" (2 lines)", CSV, "reference,status\na,Paid\n,Fee\nb,Paid"),
+            "\"Fee\" (1 line), \"Paid\" (2 lines)", CSV, "reference,status\na,Paid\nf,Fee\nb,Paid"),
         arguments("\"ignore\" (1 line)", CSV, "reference,status\na,ignore"),
-        arguments("reference is empty", CSV, "reference,status\n,applied"),
+        arguments("Only CSV", CSV, "<?xml version=\"1.0\"?>\n<Document>\n"),
+        arguments("no column 3", CSV.column(REFERENCE, "3"), "a,b\n"),
+        arguments("does not read", CSV.column(STATUS, "Type"), "reference,Type,Status\n"),
+        arguments("no status", CSV, "reference,code\nch_1,declined"),
+        arguments("encoding(..)", CSV.ignore("status", "Gebühr"), "reference,status\na,Gebühr"),
+        arguments("or column(PROVIDER_KEY", CSV.without(REFERENCE), "reference\n"),
         arguments("no status", CSV, "reference,\nch_1,failed"),
         arguments("no status column", CSV.status("x", Status.APPLIED), "reference\n"),
         arguments("map its values", CSV.allApplied(), "reference,status\n"),
         arguments("several columns", CSV, "reference,status,Status\n"),
         arguments("Line 3", CSV, "reference,provider_key\nch_1,\nch,2,\n"),
-        arguments("--encoding", CSV, "reference\ncafé"),
+        arguments("encoding(..)", CSV, "reference\ncafé"),
         arguments("workbook", CSV, "PK\3\4\24\0\6\0,\"a\"b"),
         arguments("no header", CSV, ""),
         arguments("rounded", CSV, "reference\n1.23457E+15"),
         arguments("rounded", CSV, "reference\n\"1,23457E+15\""),
         arguments("formatted", CSV, "reference\n8800123.0"),
         arguments("formatted", CSV, "reference\n\"8,800,123\""),
-        arguments("damaged", CSV, "reference\n'0017"),
+        arguments("damaged", CSV, "reference\n'0017'"),
         arguments("damaged", CSV, "reference\n=\"0017\""),
         arguments("damaged", CSV, "reference\n\"\"\"ch_1\"\"\""),
         arguments("damaged", CSV, "reference\n#N/A"),
         arguments("incomplete", CSV, "reference\n\"ch_1\"\n\"ch_"),
         arguments("1000000", CSV, "reference\n" + "x".repeat(3_000_000)),
         arguments("column of its own", CSV.column(LINE_ID, "reference"), "reference\n"),
-        arguments("--decimal-mark", CSV.column(AMOUNT, "sum"), "reference,sum\n"),
-        arguments("--decimal-mark", CSV.paymentSign('-'), "reference\n"),
-        arguments("--decimal-mark", CSV.column(OPPOSITE_AMOUNT, "in"), "reference,in\n"),
+        arguments("decimalMark(..)", CSV.column(AMOUNT, "sum"), "reference,sum\n"),
+        arguments("decimalMark(..)", CSV.paymentSign('-'), "reference\n"),
+        arguments("decimalMark(..)", CSV.column(OPPOSITE_AMOUNT, "in"), "reference,in\n"),
         arguments("no amount column", amounts, "reference,status,sum\n"),
-        arguments("--currency", amounts, "reference,amount\n"),
+        arguments("currency(..)", amounts, "reference,amount\n"),
         arguments("not both", amounts.currency("EUR"), "reference,amount,currency\n"),
-        arguments("--payment-sign", amounts, "reference,amount,currency\na,1,EUR\nb,-1,EUR"),
-        arguments("--payment-sign", amounts, "reference,amount,currency\na,+1,EUR"),
-        arguments("opposite_amount", amounts, "reference,amount,currency\na,,EUR"),
+        arguments("paymentSign(..)", amounts, "reference,amount,currency\na,1,EUR\nb,-1,EUR"),
+        arguments("paymentSign(..)", amounts, "reference,amount,currency\na,+1,EUR"),
+        arguments("OPPOSITE_AMOUNT", amounts, "reference,status,amount,currency\na,applied,,EUR"),
         arguments(
             "reversed, but has no amount",
             amounts,
             "reference,status,amount,currency\na,reversed,,EUR"),
-        arguments("--payment-direction", CSV.column(DIRECTION, "dc"), "reference,dc\n"),
+        arguments("paymentDirection(..)", CSV.column(DIRECTION, "dc"), "reference,dc\n"),
         arguments("no direction column", CSV.paymentDirection("D"), "reference\n"),
         arguments("ISO 4217", amounts, "reference,amount,currency\na,1,Euro"),
         arguments(

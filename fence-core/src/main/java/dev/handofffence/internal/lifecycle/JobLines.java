@@ -1,5 +1,6 @@
 package dev.handofffence.internal.lifecycle;
 
+import dev.handofffence.internal.ledger.Lists;
 import dev.handofffence.Amount;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.internal.ledger.Fact;
@@ -16,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * What the lines of a report say about one job.
  *
- * @param lines the lines without their copies
+ * @param lines the lines without their copies and fees, with the amounts that are compared
+ * @param fees the smaller lines beside the job's payment, which say nothing about its effect
  * @param expected the job's amount, if it has one
  * @param facts the outcomes that the job takes, followed by the notes of the mismatches
  * @param isListedTwice whether one operation has several applied lines
@@ -26,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record JobLines(
     List<SettlementLine> lines,
+    List<SettlementLine> fees,
     @Nullable Amount expected,
     List<Fact> facts,
     boolean isListedTwice,
@@ -33,7 +36,15 @@ public record JobLines(
     List<SettlementLine> differing,
     List<SettlementLine> undecided) {
 
-  public static JobLines of(Job job, List<SettlementLine> lines, @Nullable Amount expected) {
+  public static JobLines of(Job job, List<SettlementLine> listed, @Nullable Amount expected) {
+    List<SettlementLine> fees = Lists.only(listed, line -> isFee(line, listed, expected));
+    List<SettlementLine> lines =
+        LinesWithoutId.name(
+            job,
+            listed.stream()
+                .filter(line -> !fees.contains(line))
+                .map(line -> inCurrencyOf(expected, line))
+                .toList());
     List<Fact> notes = new ArrayList<>();
     // An address that is set twice is simply set.
     boolean canRepeat = job.policy().safety() == ProviderSafety.IDEMPOTENT;
@@ -66,6 +77,8 @@ public record JobLines(
             .flatMap(line ->
                 mayBeAFee(line, job, expected)
                     ? LineFacts.disputed(line, "may_be_a_fee").stream()
+                    : LinesWithoutId.isAmbiguous(line, job)
+                    ? LineFacts.disputed(line, "may_be_the_returned_payment").stream()
                     : Stream.of(undecided.contains(line) ? returnNote(line) : LineFacts.of(line)))
             .toList();
     List<Fact> facts = new ArrayList<>(OperationLimit.admitted(job, outcomes));
@@ -73,7 +86,46 @@ public record JobLines(
     if (!exceedsLimit) {
       facts.addAll(notes);
     }
-    return new JobLines(lines, expected, facts, isListedTwice, exceedsLimit, differing, undecided);
+    return new JobLines(lines, fees, expected, facts, isListedTwice, exceedsLimit, differing, undecided);
+  }
+
+  /**
+   * Gives a converted line its amount in the job's currency. A return in the account's currency
+   * keeps its booked amount, because a fee may have been deducted from it.
+   */
+  private static SettlementLine inCurrencyOf(@Nullable Amount expected, SettlementLine line) {
+    return line.originalAmount()
+        .filter(original -> expected != null && original.currency().equals(expected.currency()))
+        .filter(original ->
+            !line.isReversed()
+                || line.amount().stream().noneMatch(it -> it.currency().equals(original.currency())))
+        .map(line::amount)
+        .orElse(line);
+  }
+
+  /**
+   * Whether a line is a fee: it books less than another line, which has exactly the job's amount. A
+   * bank may list a transfer and its fee under one ID. Two exact lines are two payments.
+   */
+  private static boolean isFee(
+      SettlementLine line, List<SettlementLine> lines, @Nullable Amount expected) {
+    return expected != null
+        && line.amount().isPresent()
+        && isCharge(line)
+        && !isExact(line, expected)
+        && lines.stream()
+            .filter(payment -> isCharge(payment) && isExact(payment, expected))
+            .flatMap(payment -> payment.amount().stream())
+            .anyMatch(paid -> covers(paid, line.amount().get()) && differs(line.amount(), paid));
+  }
+
+  private static boolean isCharge(SettlementLine line) {
+    return isApplied(line) || line.isPending();
+  }
+
+  private static boolean isExact(SettlementLine line, Amount expected) {
+    Optional<Amount> compared = inCurrencyOf(expected, line).amount();
+    return compared.isPresent() && !differs(compared, expected);
   }
 
   /**
@@ -127,7 +179,7 @@ public record JobLines(
             || reported.get().value().abs().compareTo(expected.value().abs()) != 0);
   }
 
-  private static boolean isApplied(SettlementLine line) {
+  public static boolean isApplied(SettlementLine line) {
     return !line.isPending() && !line.isOpposite() && line.rejectionCode().isEmpty();
   }
 

@@ -66,7 +66,10 @@ record SettlementOutput(SettlementResult result, SettlementFile file, boolean is
           .with("applied", number(total.applied()))
           .with("pending", number(total.pending()))
           .with("reversed", number(total.reversed()))
-          .with("unmatched", number(total.withoutJob()));
+          .with("unmatched", number(total.withoutJob()))
+.with("unmatchedOpposite", number(total.oppositeWithoutJob()))
+.with("fees", number(total.fees()))
+.with("missing", number(total.missing()));
     }
     return totals;
   }
@@ -112,6 +115,7 @@ record SettlementOutput(SettlementResult result, SettlementFile file, boolean is
       rows.row()
           .with("discrepancy", discrepancy)
           .with("references", String.join(" ", job.references()));
+      job.amount().ifPresent(amount -> rows.with("expected", amount));
       name(rows, job);
     }
   }

@@ -1,5 +1,8 @@
 package dev.handofffence.stripe;
 
+import java.util.Locale;
+import java.math.BigDecimal;
+import dev.handofffence.Amount;
 import static java.util.Objects.requireNonNull;
 
 import com.google.errorprone.annotations.CheckReturnValue;
@@ -70,6 +73,23 @@ public sealed interface StripeSettlements permits DefaultStripeSettlements {
    */
   static List<String> columns() {
     return ItemizedReport.COLUMNS;
+  }
+
+  /**
+   * Converts the amount of a request to Stripe, so that a contract can declare it. Unlike ISO 4217,
+   * Stripe counts ISK and UGX in hundredths, and MGA in whole units.
+   *
+   * @param amount the number that is sent to Stripe
+   * @param currency an ISO 4217 code, in any letter case
+   * @return the amount that Stripe's report shows
+   * @throws dev.handofffence.FenceException if the currency is unknown
+   */
+  static Amount amount(long amount, String currency) {
+    return switch (currency.toUpperCase(Locale.ROOT)) {
+      case "ISK", "UGX" -> Amount.of(BigDecimal.valueOf(amount, 2), currency);
+      case "MGA" -> Amount.of(BigDecimal.valueOf(amount), currency);
+      default -> Amount.ofMinorUnits(amount, currency);
+    };
   }
 
   /**

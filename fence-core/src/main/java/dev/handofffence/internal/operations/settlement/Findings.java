@@ -49,6 +49,9 @@ final class Findings {
     BigDecimal pending = BigDecimal.ZERO;
     BigDecimal reversed = BigDecimal.ZERO;
     BigDecimal withoutJob = BigDecimal.ZERO;
+    BigDecimal oppositeWithoutJob = BigDecimal.ZERO;
+    BigDecimal fees = BigDecimal.ZERO;
+    BigDecimal missing = BigDecimal.ZERO;
   }
 
   private final Map<Kind, List<SettlementResult.Job>> jobsByKind = new EnumMap<>(Kind.class);
@@ -68,39 +71,54 @@ final class Findings {
    * Adds a job that has been checked.
    *
    * @param isExpected whether the report should list the job
+   * @param isLacking whether it lacks the job's payment, although that is surely of its period
    */
-  void add(Change change, JobLines listed, boolean isExpected) {
+  void add(Change change, JobLines listed, boolean isExpected, boolean isLacking) {
     resolved += change.settlement().resolves() ? 1 : 0;
     for (SettlementLine line : listed.lines()) {
-      addToTotals(line, /* hasJob= */ true);
       if (JobLines.movesMoney(line) && listed.expected() != null && line.amount().isPresent()) {
         compared++;
       } else if (JobLines.movesMoney(line)) {
         uncompared++;
       }
     }
-    Optional<Kind> kind = kindOf(listed, isExpected, change.settlement().contradictions());
+    for (SettlementLine fee : listed.fees()) {
+      Amount amount = fee.amount().orElseThrow();
+      sumsOf(amount).fees = sumsOf(amount).fees.add(amount.value());
+    }
+    Optional<Kind> kind =
+        isLacking
+            ? Optional.of(Kind.MISSING)
+            : kindOf(listed, isExpected, change.settlement().contradictions());
+    Amount expected = listed.expected();
+    if (expected != null && kind.equals(Optional.of(Kind.MISSING))) {
+      sumsOf(expected).missing = sumsOf(expected).missing.add(expected.value());
+    }
     if (kind.isPresent() || !listed.differing().isEmpty()) {
       undescribed.put(change.workId(), new Discrepancy(listed, kind));
     }
   }
 
-  private void addToTotals(SettlementLine line, boolean hasJob) {
+  /** Adds a line as it was booked. */
+  void addToTotals(SettlementLine line, boolean hasJob) {
     if (line.amount().isEmpty() || !JobLines.movesMoney(line)) {
       return;
     }
     BigDecimal value = line.amount().get().value();
-    Sums sums =
-        sumsByCurrency.computeIfAbsent(
-            line.amount().get().currency().getCurrencyCode(), currency -> new Sums());
-    if (line.isPending()) {
-      sums.pending = sums.pending.add(value);
+    Sums sums = sumsOf(line.amount().get());
+    if (line.isOpposite() && !hasJob) {
+      sums.oppositeWithoutJob = sums.oppositeWithoutJob.add(value);
     } else if (line.isReversed() || line.isOpposite()) {
       sums.reversed = sums.reversed.add(value);
     } else {
-      sums.applied = sums.applied.add(value);
+      sums.pending = line.isPending() ? sums.pending.add(value) : sums.pending;
+      sums.applied = line.isPending() ? sums.applied : sums.applied.add(value);
+      sums.withoutJob = hasJob ? sums.withoutJob : sums.withoutJob.add(value);
     }
-    sums.withoutJob = hasJob ? sums.withoutJob : sums.withoutJob.add(value);
+  }
+
+  private Sums sumsOf(Amount amount) {
+    return sumsByCurrency.computeIfAbsent(amount.currency().getCurrencyCode(), _ -> new Sums());
   }
 
   /** Returns how a job with these conflicts disagrees with the report, if it does. */
@@ -147,7 +165,8 @@ final class Findings {
               row.get(WORK_STATE.CONTRACT_NAME),
               row.get(WORK_STATE.IDEMPOTENCY_KEY),
               id,
-              references);
+              references,
+              Optional.ofNullable(discrepancy.listed.expected()));
       discrepancy.kind.ifPresent(
           kind -> jobsByKind.computeIfAbsent(kind, key -> new ArrayList<>()).add(job));
       for (SettlementLine line : discrepancy.listed.differing()) {
@@ -172,7 +191,10 @@ final class Findings {
                 Amount.of(sums.applied, currency),
                 Amount.of(sums.pending, currency),
                 Amount.of(sums.reversed, currency),
-                Amount.of(sums.withoutJob, currency))));
+                Amount.of(sums.withoutJob, currency),
+Amount.of(sums.oppositeWithoutJob, currency),
+Amount.of(sums.fees, currency),
+Amount.of(sums.missing, currency))));
     return new Views.SettlementResult(
         lines,
         resolved,

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.operations.statement;
 
+import org.jspecify.annotations.Nullable;
 import static dev.handofffence.internal.operations.statement.Mapping.defaultName;
 import static dev.handofffence.internal.operations.statement.Mapping.normalize;
 import static java.util.stream.Collectors.joining;
@@ -143,7 +144,7 @@ public final class ReportLines implements SettlementFile {
         && rows.endsInThisRow()) {
       throw row.refusal(
           "the file ends in the middle of it, so its download may be incomplete. If it is a footer, leave it out with ignore(..)");
-    } else if (!ignoredFor.isEmpty() || !columns.isSelected(row) || isNotOurs(row, value)) {
+    } else if (!ignoredFor.isEmpty() || !columns.isSelected(row) || isNotOurs(row, value) || awaitsId(row, status)) {
       return ignore(row);
     }
     requireWidth(row);
@@ -159,6 +160,13 @@ public final class ReportLines implements SettlementFile {
                 Stream.of(line),
                 keysIn(row).filter(key -> !line.possibleKeys().contains(key)).map(ReportLines::ignoredKey))
             .toList();
+  }
+
+  /** Recorded under its key, a pending row would look like another payment than its booking. */
+  private boolean awaitsId(Row row, @Nullable Status status) {
+    return status == Status.PENDING
+        && columns.has(Column.REFERENCE)
+        && columns.uncheckedCell(row, Column.REFERENCE).isEmpty();
   }
 
   /**
