@@ -98,6 +98,38 @@ class ReportReleaseTest {
         .containsExactly(tuple(Kind.DECISIONS, 1L), tuple(Kind.PENDING_JOBS, 1L));
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void keyWithinTheText_keepsALostPaymentFromRepeating(boolean isEnqueuedLater) throws IOException {
+    shop.attempt("known");
+    shop.disconnectStandby();
+    shop.attempt("lost");
+    StringBuilder csv = new StringBuilder("reference,provider_key\nTR900,Office rent\n");
+    for (String order : List.of("known", "lost")) {
+      csv.append(
+          "%s,Payout EREF+%s thank you\n"
+              .formatted(shop.bank.first(order).reference, shop.work(order).providerKey()));
+    }
+    shop.failOver();
+    (isEnqueuedLater ? List.of("unsent") : List.of("lost", "unsent")).forEach(shop::attempt);
+    SettlementResult report =
+        apply(
+            SettlementFormat.csv()
+                .read(new ByteArrayInputStream(csv.toString().getBytes(UTF_8)))
+                .lines()
+                .toArray(SettlementLine[]::new));
+    shop.foreignOperations().forEach(each -> operator.settlements().acknowledge(each, AUDIT));
+    if (isEnqueuedLater) {
+      shop.attempt("lost");
+    }
+
+    release(report);
+    shop.runLater();
+
+    assertThat(List.of("known", "lost", "unsent")).map(shop.bank::requests).containsOnly(1);
+    assertThat(List.of("known", "lost", "unsent")).map(shop::effect).containsOnly(Effect.YES);
+  }
+
   @Test
   void jobWhoseMoneyCameBack_isNotReleasedAsUnpaid() {
     shop.disconnectStandby();

@@ -1,5 +1,6 @@
 package dev.handofffence.evidence;
 
+import org.junit.jupiter.api.Tag;
 import static dev.handofffence.evidence.Shop.ORDER;
 import static dev.handofffence.operator.WorkConflict.Kind.AMOUNT_DIFFERS;
 import static dev.handofffence.operator.WorkConflict.Kind.DUPLICATE_EFFECT;
@@ -232,9 +233,6 @@ class SettlementAmountTest {
     "payment; return fee, UNKNOWN",
     "payment; return; fee, UNKNOWN",
     "payment; fee, YES",
-    "fee payment, YES",
-    "payment fee, YES",
-    "fee payment; return, UNKNOWN",
     "fee; payment, UNKNOWN"
   })
   void feeWithTheJobsKey_isNotItsPayment(String reports, Effect effect) {
@@ -261,6 +259,84 @@ class SettlementAmountTest {
     assertThat(shop.effect(ORDER)).isEqualTo(effect);
     assertThat(shop.conflicts(ORDER)).contains(AMOUNT_DIFFERS);
     assertThat(shop.bank.charges(ORDER)).isZero();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"30, true, 0", "30, false, 0", "1000, true, 1", "1000, false, 1", "1001, true, 1"})
+  void smallerLineBesideThePayment_isAFee(long cents, boolean hasItsReference, int duplicates) {
+    shop.attempt(ORDER);
+    SettlementLine payment = applied(ORDER).amount(euros(-1000));
+    SettlementLine other =
+        (hasItsReference ? payment : payment.reference("other")).amount(euros(-cents));
+
+    SettlementResult result = shop.reconcile(false, other, payment);
+
+    assertThat(result.duplicates()).hasSize(duplicates);
+    assertThat(shop.conflicts(ORDER).isEmpty()).isEqualTo(duplicates == 0);
+    assertThat(result.totals().getFirst().fees()).isEqualTo(euros(duplicates == 0 ? -cents : 0));
+  }
+
+  @Test
+  void feeBesideAPendingPayment_doesNotSettleIt() {
+    shop.attempt(ORDER, Reply.ACCEPT);
+    SettlementLine pending = SettlementLine.pending(reference(ORDER)).amount(euros(1000));
+
+    shop.reconcile(false, pending, applied(ORDER).amount(euros(30)));
+
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void oldLineWithoutAnId_doesNotDecideTheRetry(boolean wasReturned) {
+    shop.attempt(ORDER, wasReturned ? Reply.PAY : Reply.DECLINE, Reply.ACCEPT);
+    UUID key = shop.work(ORDER).providerKey();
+    if (wasReturned) {
+      shop.reconcile(false, returned(ORDER).reference(key.toString()));
+      shop.run();
+    }
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.NO);
+    shop.retry(WorkFilter.byKey(ORDER).includingRejected());
+    shop.run();
+    assertThat(shop.bank.requests(ORDER)).isEqualTo(2);
+
+    SettlementLine old =
+        wasReturned ? applied(ORDER) : SettlementLine.rejected("AC04", "x").providerKey(key);
+    shop.reconcile(false, old.reference(key.toString()));
+
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+  }
+
+  @Test
+  void monthThatLacksPayments_namesThem_althoughTheDaysListedThem() {
+    shop.attempt("earlier", Reply.PAY_THEN_TIME_OUT);
+    Instant from = Instant.parse(shop.store.database.queryValue("SELECT to_json(clock_timestamp()) #>> '{}'"));
+    List<String> orders = List.of("listed", "lacking", "lacking too");
+    orders.forEach(order -> shop.attempt(order, Reply.PAY_THEN_TIME_OUT));
+    Settlement month = Settlement.of(Shop.CONTRACT, from, from.plus(Duration.ofDays(31)));
+    Stream<String> all = Stream.concat(Stream.of("earlier"), orders.stream());
+    operator.settlements().applyReport(PAST, all.map(this::applied), AUDIT);
+
+    SettlementResult result =
+        operator.settlements().applyReport(month, Stream.of(applied("listed")), AUDIT);
+
+    assertThat(result.agrees()).isFalse();
+    assertThat(result.missing())
+        .map(SettlementResult.Job::key)
+        .containsExactlyInAnyOrder("lacking", "lacking too");
+    assertThat(result.totals().getFirst().missing()).isEqualTo(euros(2000));
+  }
+
+  @Test
+  @Tag("slow")
+  void reportOfOtherPeoplesLines_isRefused() {
+    shop.attempt(ORDER);
+    Stream<SettlementLine> lines =
+        IntStream.range(0, Integer.MAX_VALUE).mapToObj(n -> SettlementLine.applied("x" + n));
+
+    assertThatThrownBy(() -> operator.settlements().applyReport(PAST, lines, AUDIT))
+        .hasMessageContaining("at most 100,000 lines without a job");
+    assertThat(storedLines()).isEqualTo("0");
   }
 
   @ParameterizedTest
@@ -310,7 +386,12 @@ class SettlementAmountTest {
     shop.attempt(ORDER, Reply.PAY_THEN_TIME_OUT);
     SettlementLine credit = SettlementLine.opposite("customer").amount(euros(5));
 
-    assertThat(shop.reconcile(false, credit).withoutJob()).containsExactly(credit);
+    SettlementResult result = shop.reconcile(false, credit);
+
+    assertThat(result.withoutJob()).containsExactly(credit);
+    assertThat(result.totals())
+        .map(each -> List.of(each.reversed(), each.withoutJob(), each.oppositeWithoutJob()))
+        .containsExactly(List.of(euros(0), euros(0), euros(5)));
     assertThat(storedLines()).isEqualTo("0");
   }
 

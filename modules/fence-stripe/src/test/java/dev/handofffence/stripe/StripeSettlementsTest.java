@@ -1,5 +1,14 @@
 package dev.handofffence.stripe;
 
+import dev.handofffence.WorkDefinition;
+import com.stripe.param.RefundCreateParams;
+import okhttp3.ResponseBody;
+import okhttp3.Response;
+import okhttp3.Protocol;
+import okhttp3.OkHttpClient;
+import java.util.concurrent.atomic.AtomicInteger;
+import com.stripe.param.PaymentIntentCreateParams;
+import org.junit.jupiter.params.provider.CsvSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -85,6 +94,72 @@ class StripeSettlementsTest extends StripeFixture {
         .failovers()
         .list()
         .forEach(each -> operator.failovers().confirmNoDataLoss(each.id(), AUDIT));
+  }
+
+  /** The numbers follow https://docs.stripe.com/currencies. */
+  @ParameterizedTest
+  @CsvSource({"usd,500000,5000.00", "jpy,5000,5000", "isk,500000,5000", "ugx,500000,5000", "mga,5000,5000"})
+  void amountOfARequest_isThatOfTheReport(String currency, long sent, String booked)
+      throws IOException {
+    var charge =
+        StripeAccount.contract("charge-" + currency, String.class)
+            .amount(_ -> StripeSettlements.amount(sent, currency));
+    var definition =
+        define(
+            charge,
+            account.payment(method ->
+                PaymentIntentCreateParams.builder()
+                    .setAmount(sent)
+                    .setCurrency(currency)
+                    .setCustomer("cus_1")
+                    .setPaymentMethod(method)));
+    worker.register(definition);
+    attempt(charge, CARD);
+    String row =
+        "2020-02-27 02:29:43,,charge,ch_1,pi_1,card,%s,%s,default,,,,,,,%3$s,%4$s,%3$s,%4$s"
+            .formatted(job(charge).providerKey(), charge.name(), booked, currency);
+
+    SettlementResult result = check(account, definition, row);
+
+    assertThat(result.compared()).isOne();
+    assertThat(result.agrees()).isTrue();
+  }
+
+  @Test
+  void rateLimit_isWaitedOut() throws IOException {
+    refund(() -> {});
+    AtomicInteger requests = new AtomicInteger();
+    String error = "{\"error\": {\"type\": \"invalid_request_error\", \"code\": \"rate_limit\"}}";
+    StripeAccount busy =
+        account.httpClient(
+            new OkHttpClient.Builder()
+                .addInterceptor(chain ->
+                    chain.request().url().encodedPath().endsWith("/re_1")
+                            && requests.incrementAndGet() == 1
+                        ? new Response.Builder()
+                            .request(chain.request())
+                            .protocol(Protocol.HTTP_1_1)
+                            .code(429)
+                            .message("")
+                            .body(ResponseBody.create(error, null))
+                            .build()
+                        : chain.proceed(chain.request()))
+                .build());
+    var definition =
+        define(REFUND, busy.refund(id -> RefundCreateParams.builder().setPaymentIntent(id)));
+    String row =
+        "2020-02-27 03:29:43,,refund,re_1,pi_1,card,,,,,,,%s,refund,default,,,,"
+            .formatted(job(REFUND).providerKey());
+
+    assertThat(check(busy, definition, row).lines()).isPositive();
+    assertThat(requests.get()).isGreaterThan(1);
+  }
+
+  private SettlementResult check(StripeAccount own, WorkDefinition<?, ?> definition, String row)
+      throws IOException {
+    Files.write(file, List.of(HEADER + AMOUNTS, row));
+    return StripeSettlements.of(operator, own, List.of(definition))
+        .applyReport(file, Instant.EPOCH, Instant.parse("9999-01-01T00:00:00Z"), AUDIT);
   }
 
   @Test
