@@ -310,9 +310,10 @@ class SettlementAmountTest {
   @Test
   void monthThatLacksPayments_namesThem_althoughTheDaysListedThem() {
     shop.attempt("earlier", Reply.PAY_THEN_TIME_OUT);
-    Instant from = Instant.parse(shop.store.database.queryValue("SELECT to_json(clock_timestamp()) #>> '{}'"));
+    shop.advance(Duration.ofDays(2));
     List<String> orders = List.of("listed", "lacking", "lacking too");
     orders.forEach(order -> shop.attempt(order, Reply.PAY_THEN_TIME_OUT));
+    Instant from = shop.view("listed").createdAt().minus(Duration.ofDays(1));
     Settlement month = Settlement.of(Shop.CONTRACT, from, from.plus(Duration.ofDays(31)));
     Stream<String> all = Stream.concat(Stream.of("earlier"), orders.stream());
     operator.settlements().applyReport(PAST, all.map(this::applied), AUDIT);
