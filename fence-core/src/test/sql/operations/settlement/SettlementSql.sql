@@ -146,7 +146,8 @@ select
         and durable.work.work_id = durable.permit.work_id
       )
     )
-  end as is_expected
+  end as is_expected,
+  (durable.permit.granted_at >= cast(:from_time as timestamp with time zone)) as is_sent_since
 from durable.permit
 where (
   durable.permit.scope_key = :scope_key

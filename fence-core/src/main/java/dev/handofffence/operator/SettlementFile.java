@@ -1,8 +1,8 @@
 package dev.handofffence.operator;
 
-import java.util.List;
 import dev.handofffence.Amount;
 import dev.handofffence.Problem;
+import java.util.List;
 import java.util.stream.Stream;
 
 /** A provider's export that a {@link SettlementFormat} is reading. Not thread-safe. */
@@ -12,9 +12,8 @@ public interface SettlementFile {
    * Returns the lines for {@link SettlementAdmin#applyReport}. They can be consumed only once.
    *
    * <p>The stream throws {@link Problem#INVALID_REQUEST} with the number of a malformed line or, at
-   * its end, with the statuses that have no meaning. It throws
-   * {@link java.io.UncheckedIOException} if the file cannot be read. The report then changes
-   * nothing.
+   * its end, with the statuses that have no meaning. It throws {@link java.io.UncheckedIOException}
+   * if the file cannot be read. The report then changes nothing.
    *
    * @return the lines. An ignored row gives one {@linkplain SettlementLine#ignored ignored line}
    *     for its reference and one for each key in it, which a release needs. So does a key that

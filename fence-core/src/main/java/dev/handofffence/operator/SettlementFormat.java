@@ -101,7 +101,8 @@ public sealed interface SettlementFormat permits DefaultSettlementFormat {
    *
    * @param column what the column holds
    * @param name its name in the header, or its number, counted from 1. A format that has only
-   *     numbers, including one for the reference or the provider key, reads a file without a header.
+   *     numbers, including one for the reference or the provider key, reads a file without a
+   *     header.
    * @return a copy with this column
    * @throws FenceException {@link Problem#INVALID_REQUEST} if the column already has another name
    */

@@ -1,8 +1,8 @@
 package dev.handofffence.operator;
 
-import java.util.Optional;
 import dev.handofffence.Amount;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 
 /**
@@ -28,8 +28,8 @@ public interface SettlementResult {
   List<SettlementLine> withoutJob();
 
   /**
-   * {@return the payments of the period that this report lacks} These are the jobs that succeeded in
-   * the period, and that no statement has listed. If a job was also sent in the period, it is
+   * {@return the payments of the period that this report lacks} These are the jobs that succeeded
+   * in the period, and that no statement has listed. If a job was also sent in the period, it is
    * missing even if another statement has listed it, but it then has no conflict.
    */
   List<Job> missing();

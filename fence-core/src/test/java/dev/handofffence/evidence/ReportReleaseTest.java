@@ -147,7 +147,13 @@ class ReportReleaseTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"B7,Processing,KEY,", ",Processing,'KEY,", "B7,Processing,a,b,KEY", "B7,Processing,EREF+KEYa,"})
+  @ValueSource(
+      strings = {
+        "B7,Processing,KEY,",
+        ",Processing,'KEY,",
+        "B7,Processing,a,b,KEY",
+        "B7,Processing,EREF+KEYa,"
+      })
   void jobInAnIgnoredLine_isNotReleased_evenIfItIsEnqueuedLater(String row) throws IOException {
     shop.disconnectStandby();
     List.of("paid", "processing").forEach(shop::attempt);
@@ -157,7 +163,7 @@ class ReportReleaseTest {
     String csv = "reference,status,provider_key,name\n" + row.replace("KEY", key.toString());
     Stream<SettlementLine> ignored =
         SettlementFormat.csv()
-.trustStatuses()
+            .trustStatuses()
             .status("Processing", SettlementFormat.Status.IGNORE)
             .read(new ByteArrayInputStream(csv.getBytes(UTF_8)))
             .lines();

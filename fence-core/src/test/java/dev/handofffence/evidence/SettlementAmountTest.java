@@ -1,6 +1,5 @@
 package dev.handofffence.evidence;
 
-import org.junit.jupiter.api.Tag;
 import static dev.handofffence.evidence.Shop.ORDER;
 import static dev.handofffence.operator.WorkConflict.Kind.AMOUNT_DIFFERS;
 import static dev.handofffence.operator.WorkConflict.Kind.DUPLICATE_EFFECT;
@@ -32,6 +31,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -290,7 +290,7 @@ class SettlementAmountTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void oldLineWithoutAnId_doesNotDecideTheRetry(boolean wasReturned) {
-    shop.attempt(ORDER, wasReturned ? Reply.PAY : Reply.DECLINE, Reply.ACCEPT);
+    shop.attempt(ORDER, wasReturned ? Reply.ACCEPT : Reply.DECLINE, Reply.ACCEPT);
     UUID key = shop.work(ORDER).providerKey();
     if (wasReturned) {
       shop.reconcile(false, returned(ORDER).reference(key.toString()));
@@ -314,7 +314,7 @@ class SettlementAmountTest {
     shop.advance(Duration.ofDays(2));
     List<String> orders = List.of("listed", "lacking", "lacking too");
     orders.forEach(order -> shop.attempt(order, Reply.PAY_THEN_TIME_OUT));
-    Instant from = shop.view("listed").createdAt().minus(Duration.ofDays(1));
+    Instant from = shop.view("listed").enqueuedAt().minus(Duration.ofDays(1));
     Settlement month = Settlement.of(Shop.CONTRACT, from, from.plus(Duration.ofDays(31)));
     Stream<String> all = Stream.concat(Stream.of("earlier"), orders.stream());
     operator.settlements().applyReport(PAST, all.map(this::applied), AUDIT);

@@ -111,7 +111,8 @@ class SettlementFormatTest {
 
     assertThatThrownBy(() -> read(CSV, text, WINDOWS))
         .hasMessageContainingAll("no status", "allApplied()");
-    assertThat(read(CSV.allApplied().trustStatuses(), text, WINDOWS)).containsExactly(applied("ch_1"));
+    assertThat(read(CSV.allApplied().trustStatuses(), text, WINDOWS))
+        .containsExactly(applied("ch_1"));
   }
 
   @ParameterizedTest

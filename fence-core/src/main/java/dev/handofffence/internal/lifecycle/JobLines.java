@@ -1,9 +1,9 @@
 package dev.handofffence.internal.lifecycle;
 
-import dev.handofffence.internal.ledger.Lists;
 import dev.handofffence.Amount;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.internal.ledger.Fact;
+import dev.handofffence.internal.ledger.Lists;
 import dev.handofffence.operator.SettlementLine;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -78,15 +78,17 @@ public record JobLines(
                 mayBeAFee(line, job, expected)
                     ? LineFacts.disputed(line, "may_be_a_fee").stream()
                     : LinesWithoutId.isAmbiguous(line, job)
-                    ? LineFacts.disputed(line, "may_be_the_returned_payment").stream()
-                    : Stream.of(undecided.contains(line) ? returnNote(line) : LineFacts.of(line)))
+                        ? LineFacts.disputed(line, "may_be_the_returned_payment").stream()
+                        : Stream.of(
+                            undecided.contains(line) ? returnNote(line) : LineFacts.of(line)))
             .toList();
     List<Fact> facts = new ArrayList<>(OperationLimit.admitted(job, outcomes));
     boolean exceedsLimit = facts.size() < outcomes.size();
     if (!exceedsLimit) {
       facts.addAll(notes);
     }
-    return new JobLines(lines, fees, expected, facts, isListedTwice, exceedsLimit, differing, undecided);
+    return new JobLines(
+        lines, fees, expected, facts, isListedTwice, exceedsLimit, differing, undecided);
   }
 
   /**
@@ -98,7 +100,8 @@ public record JobLines(
         .filter(original -> expected != null && original.currency().equals(expected.currency()))
         .filter(original ->
             !line.isReversed()
-                || line.amount().stream().noneMatch(it -> it.currency().equals(original.currency())))
+                || line.amount().stream()
+                    .noneMatch(it -> it.currency().equals(original.currency())))
         .map(line::amount)
         .orElse(line);
   }

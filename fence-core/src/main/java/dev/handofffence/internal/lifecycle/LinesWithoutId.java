@@ -39,7 +39,8 @@ final class LinesWithoutId {
         // After a retry, an old statement's decline must not end the new payment.
         operation = Optional.empty();
       } else {
-        operation = Optional.of(payments.get(JobLines.isApplied(line) ? paid++ % payments.size() : 0));
+        operation =
+            Optional.of(payments.get(JobLines.isApplied(line) ? paid++ % payments.size() : 0));
       }
       named.add(operation.map(line::reference).orElse(line));
     }

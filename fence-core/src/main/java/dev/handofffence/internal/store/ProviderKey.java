@@ -1,12 +1,12 @@
 package dev.handofffence.internal.store;
 
-import java.util.regex.Pattern;
-import java.util.Set;
-import java.util.List;
-import java.util.LinkedHashSet;
-import java.util.HexFormat;
 import java.nio.ByteBuffer;
+import java.util.HexFormat;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
 import java.util.UUID;
+import java.util.regex.Pattern;
 
 /**
  * Derives a job's provider key from its enqueue request. If a failover loses a job and the

@@ -1,20 +1,20 @@
 package dev.handofffence.cli;
 
-import java.nio.charset.StandardCharsets;
-import java.nio.ByteBuffer;
-import java.io.InputStream;
-import java.util.regex.MatchResult;
 import dev.handofffence.FenceException;
 import dev.handofffence.operator.SettlementFormat;
 import dev.handofffence.operator.SettlementFormat.Column;
 import dev.handofffence.operator.SettlementFormat.Status;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -97,7 +97,8 @@ final class FormatOptions {
   @Option(
       names = "--payment-direction",
       paramLabel = "VALUE",
-      description = "The value of the jobs' payments in the direction column, such as D. Repeat it for several.")
+      description =
+          "The value of the jobs' payments in the direction column, such as D. Repeat it for several.")
   private List<String> paymentDirections = new ArrayList<>();
 
   @Option(
@@ -136,7 +137,8 @@ final class FormatOptions {
       String message = String.valueOf(e.getMessage());
       throw command.usageError(
           "In the mapping %s: %s"
-              .formatted(file, message.substring(0, Math.min(message.length(), MAX_MESSAGE_CHARS))));
+              .formatted(
+                  file, message.substring(0, Math.min(message.length(), MAX_MESSAGE_CHARS))));
     }
   }
 

@@ -1,7 +1,7 @@
 package dev.handofffence.cli;
 
-import dev.handofffence.operator.SettlementFile;
 import dev.handofffence.Amount;
+import dev.handofffence.operator.SettlementFile;
 import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.SettlementResult;
 import dev.handofffence.operator.SettlementResult.AmountDifference;
@@ -67,9 +67,9 @@ record SettlementOutput(SettlementResult result, SettlementFile file, boolean is
           .with("pending", number(total.pending()))
           .with("reversed", number(total.reversed()))
           .with("unmatched", number(total.withoutJob()))
-.with("unmatchedOpposite", number(total.oppositeWithoutJob()))
-.with("fees", number(total.fees()))
-.with("missing", number(total.missing()));
+          .with("unmatchedOpposite", number(total.oppositeWithoutJob()))
+          .with("fees", number(total.fees()))
+          .with("missing", number(total.missing()));
     }
     return totals;
   }
@@ -82,7 +82,10 @@ record SettlementOutput(SettlementResult result, SettlementFile file, boolean is
   }
 
   private static void addIgnored(Rows rows, String direction, Amount sum) {
-    rows.row().with("ignored", direction).with("currency", sum.currency()).with("total", number(sum));
+    rows.row()
+        .with("ignored", direction)
+        .with("currency", sum.currency())
+        .with("total", number(sum));
   }
 
   /** A string, because many readers of JSON would round a number. */

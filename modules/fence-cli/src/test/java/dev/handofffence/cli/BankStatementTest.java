@@ -53,7 +53,8 @@ class BankStatementTest {
         B-3,2027-01-15,Third seller,{B3},-80.50,EUR,Pending
         B-4,2027-01-15,Fourth seller,{B4},-7.05,EUR,Booked
         """,
-        "--column reference=Booking --column provider_key='End-to-end ID' --status Booked=applied" + DEBITS,
+        "--column reference=Booking --column provider_key='End-to-end ID' --status Booked=applied"
+            + DEBITS,
         "YES YES UNKNOWN YES");
   }
 
@@ -68,14 +69,16 @@ class BankStatementTest {
         B-3;Order 11111111-2222-4333-8444-555555555555{K3}, two items;-19.99;Booked
         B-4;Order 11111111-2222-4333-8444-555555555555;-5.00;Booked
         """,
-        "--column reference=Booking --column provider_key=Text --status Booked=applied --currency EUR" + DEBITS,
+        "--column reference=Booking --column provider_key=Text --status Booked=applied --currency EUR"
+            + DEBITS,
         "YES YES YES YES");
   }
 
   @Test
   void statementWithoutIds_makesNoFalseDuplicate_butShowsARealOne() throws IOException {
     send("250 EUR T-1", "80 EUR lost", "5 EUR pending");
-    String mapping = "--column provider_key=Reference --column reference= --all-applied --currency EUR" + DEBITS;
+    String mapping =
+        "--column provider_key=Reference --column reference= --all-applied --currency EUR" + DEBITS;
     String csv =
         """
         Date,Reference,Amount
@@ -138,7 +141,8 @@ class BankStatementTest {
             3,{B3},-45.60,EUR,50.00,USD
             4,{B4},-9.00,EUR,9.87,USD
             """,
-            "--column reference=Number --column provider_key=Key --all-applied --column original_amount=5 --column original_currency=6" + DEBITS,
+            "--column reference=Number --column provider_key=Key --all-applied --column original_amount=5 --column original_currency=6"
+                + DEBITS,
             "YES YES YES YES");
     assertThat(out).containsPattern("EUR +-396.60").doesNotContain("USD");
   }
@@ -155,7 +159,8 @@ class BankStatementTest {
             T-1002,2027-01-05 10:00:03,-80.00,EUR,Payout to seller 2,{B2},DEBIT
             T-1002,2027-01-05 10:00:04,-0.90,EUR,Charges for T-1002,,DEBIT
             """,
-            "--column reference='Transfer ID' --column provider_key='Payment reference' --all-applied" + DEBITS,
+            "--column reference='Transfer ID' --column provider_key='Payment reference' --all-applied"
+                + DEBITS,
             "YES YES");
     assertThat(out).contains("-2.30");
   }
@@ -172,7 +177,9 @@ class BankStatementTest {
         Payment,Denied,USD,-40.00,X4,{K2}
         Payment,Pending,USD,-55.00,X5,{K3}
         """;
-    String columns = "--column reference=5 --column provider_key='Invoice Number' --column amount=Gross" + DEBITS;
+    String columns =
+        "--column reference=5 --column provider_key='Invoice Number' --column amount=Gross"
+            + DEBITS;
 
     assertThat(apply(csv, columns + "--column status=Type --status Payment=applied").err())
         .contains("--ignore", "2 \"Status\": \"Completed\", \"Denied\", \"Pending\"");
@@ -186,7 +193,8 @@ class BankStatementTest {
   void rowWithTheKeysOfTwoJobs_isRefused() throws IOException {
     send("1 EUR lost", "1 EUR lost");
 
-    assertThat(apply("provider_key\n{B1} and {B2}\n", "").err()).contains("several jobs", "--ignore");
+    assertThat(apply("provider_key\n{B1} and {B2}\n", "").err())
+        .contains("several jobs", "--ignore");
     assertThat(effects()).isEqualTo("UNKNOWN UNKNOWN");
   }
 

@@ -1,11 +1,9 @@
 package dev.handofffence.stripe;
 
-import java.util.Locale;
-import java.math.BigDecimal;
-import dev.handofffence.Amount;
 import static java.util.Objects.requireNonNull;
 
 import com.google.errorprone.annotations.CheckReturnValue;
+import dev.handofffence.Amount;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.Provisional;
@@ -16,9 +14,11 @@ import dev.handofffence.operator.SettlementAdmin;
 import dev.handofffence.operator.SettlementResult;
 import dev.handofffence.operator.WorkOperator;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 
 /**
  * Checks the jobs of one Stripe account against its itemized balance report. Rows that none of

@@ -1,20 +1,14 @@
 package dev.handofffence.stripe;
 
-import dev.handofffence.WorkDefinition;
-import com.stripe.param.RefundCreateParams;
-import okhttp3.ResponseBody;
-import okhttp3.Response;
-import okhttp3.Protocol;
-import okhttp3.OkHttpClient;
-import java.util.concurrent.atomic.AtomicInteger;
-import com.stripe.param.PaymentIntentCreateParams;
-import org.junit.jupiter.params.provider.CsvSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.stripe.param.PaymentIntentCreateParams;
+import com.stripe.param.RefundCreateParams;
 import dev.handofffence.Amount;
 import dev.handofffence.Effect;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.CommandResult;
@@ -32,11 +26,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import okhttp3.OkHttpClient;
+import okhttp3.Protocol;
+import okhttp3.Response;
+import okhttp3.ResponseBody;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterEach;
@@ -44,6 +43,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -98,7 +98,13 @@ class StripeSettlementsTest extends StripeFixture {
 
   /** The numbers follow https://docs.stripe.com/currencies. */
   @ParameterizedTest
-  @CsvSource({"usd,500000,5000.00", "jpy,5000,5000", "isk,500000,5000", "ugx,500000,5000", "mga,5000,5000"})
+  @CsvSource({
+    "usd,500000,5000.00",
+    "jpy,5000,5000",
+    "isk,500000,5000",
+    "ugx,500000,5000",
+    "mga,5000,5000"
+  })
   void amountOfARequest_isThatOfTheReport(String currency, long sent, String booked)
       throws IOException {
     var charge =

@@ -192,9 +192,9 @@ final class Findings {
                 Amount.of(sums.pending, currency),
                 Amount.of(sums.reversed, currency),
                 Amount.of(sums.withoutJob, currency),
-Amount.of(sums.oppositeWithoutJob, currency),
-Amount.of(sums.fees, currency),
-Amount.of(sums.missing, currency))));
+                Amount.of(sums.oppositeWithoutJob, currency),
+                Amount.of(sums.fees, currency),
+                Amount.of(sums.missing, currency))));
     return new Views.SettlementResult(
         lines,
         resolved,

@@ -60,7 +60,8 @@ final class ReportColumns {
       throw invalid("to read amounts, declare their notation with decimalMark(..) or minorUnits()");
     } else if (mapping.requires(Column.ORIGINAL_AMOUNT)
         != mapping.requires(Column.ORIGINAL_CURRENCY)) {
-      throw invalid("column(ORIGINAL_AMOUNT, ..) and column(ORIGINAL_CURRENCY, ..) need each other");
+      throw invalid(
+          "column(ORIGINAL_AMOUNT, ..) and column(ORIGINAL_CURRENCY, ..) need each other");
     }
   }
 
@@ -140,7 +141,8 @@ final class ReportColumns {
           "The report has a column \"status\" that the mapping does not read, so a failed payment could count as paid."
               + " Make it the status, and leave out other kinds of rows with ignore(..), or choose among its values with only(..).");
     } else if (!mapping.paymentDirections().isEmpty() && !has(Column.DIRECTION)) {
-      throw table.refusal("The report has no direction column. Name it with column(DIRECTION, ..).");
+      throw table.refusal(
+          "The report has no direction column. Name it with column(DIRECTION, ..).");
     } else if (readsAmounts && !has(Column.AMOUNT)) {
       throw table.refusal("The report has no amount column. Name it with column(AMOUNT, ..).");
     } else if (readsAmounts && has(Column.CURRENCY) == mapping.currency().isPresent()) {

@@ -1,6 +1,5 @@
 package dev.handofffence.internal.operations.statement;
 
-import org.jspecify.annotations.Nullable;
 import static dev.handofffence.internal.operations.statement.Mapping.defaultName;
 import static dev.handofffence.internal.operations.statement.Mapping.normalize;
 import static java.util.stream.Collectors.joining;
@@ -28,6 +27,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Converts the rows of a provider's export to settlement lines. */
 public final class ReportLines implements SettlementFile {
@@ -137,14 +137,18 @@ public final class ReportLines implements SettlementFile {
     String value = columns.uncheckedCell(row, Column.STATUS);
     Status status = columns.has(Column.STATUS) ? meanings.get(normalize(value)) : Status.APPLIED;
     List<String> ignoredFor =
-        Stream.concat(columns.ignoredCells(row), Stream.of(value).filter(_ -> status == Status.IGNORE))
+        Stream.concat(
+                columns.ignoredCells(row), Stream.of(value).filter(_ -> status == Status.IGNORE))
             .toList();
     if (row.cells().size() < narrowest
         && ignoredFor.stream().allMatch(String::isEmpty)
         && rows.endsInThisRow()) {
       throw row.refusal(
           "the file ends in the middle of it, so its download may be incomplete. If it is a footer, leave it out with ignore(..)");
-    } else if (!ignoredFor.isEmpty() || !columns.isSelected(row) || isNotOurs(row, value) || awaitsId(row, status)) {
+    } else if (!ignoredFor.isEmpty()
+        || !columns.isSelected(row)
+        || isNotOurs(row, value)
+        || awaitsId(row, status)) {
       return ignore(row);
     }
     requireWidth(row);
@@ -158,7 +162,9 @@ public final class ReportLines implements SettlementFile {
         ? List.of(line)
         : Stream.concat(
                 Stream.of(line),
-                keysIn(row).filter(key -> !line.possibleKeys().contains(key)).map(ReportLines::ignoredKey))
+                keysIn(row)
+                    .filter(key -> !line.possibleKeys().contains(key))
+                    .map(ReportLines::ignoredKey))
             .toList();
   }
 
@@ -243,8 +249,8 @@ public final class ReportLines implements SettlementFile {
   }
 
   /**
-   * A stray separator moves the cells after it into other columns, even if the last is empty. A
-   * row may be shorter than the header, because some banks omit the empty cells at its end.
+   * A stray separator moves the cells after it into other columns, even if the last is empty. A row
+   * may be shorter than the header, because some banks omit the empty cells at its end.
    */
   private void requireWidth(Row row) {
     int named = header.cells().size();

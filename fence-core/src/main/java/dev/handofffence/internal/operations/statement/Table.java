@@ -40,7 +40,7 @@ record Table(char separator, Row header, List<Row> rows) {
   /** Returns the reading of a file without a header that divides most of it into cells. */
   static Table bestOf(List<Table> tables) {
     return tables.stream()
-        .max(Comparator.comparingLong(table -> (table.width() - 1) * table.fullRows().size()))
+        .max(Comparator.comparingLong(table -> (table.width() - 1L) * table.fullRows().size()))
         .orElseThrow();
   }
 
@@ -90,7 +90,8 @@ record Table(char separator, Row header, List<Row> rows) {
   }
 
   static String quote(String cell) {
-    String start = cell.length() > MAX_SHOWN_CHARS ? cell.substring(0, MAX_SHOWN_CHARS) + "..." : cell;
+    String start =
+        cell.length() > MAX_SHOWN_CHARS ? cell.substring(0, MAX_SHOWN_CHARS) + "..." : cell;
     return '"' + start.replaceAll("[\\p{C}\\v]", " ") + '"';
   }
 }
