@@ -1,6 +1,7 @@
 package dev.handofffence.internal.claim;
 
 import dev.handofffence.internal.jobs.JobKey;
+import dev.handofffence.internal.jobs.StoredFact;
 import dev.handofffence.internal.lifecycle.Cause;
 import dev.handofffence.internal.lifecycle.Exit;
 import dev.handofffence.internal.store.Claim;
@@ -45,7 +46,9 @@ public record AttemptOutcome(
         code,
         result,
         delay,
-        reference);
+        reference,
+        StoredFact.meansStopped(code),
+        StoredFact.meansRepeat(code));
   }
 
   /** Omits application data. */

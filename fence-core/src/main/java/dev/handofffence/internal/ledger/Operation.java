@@ -1,31 +1,50 @@
 package dev.handofffence.internal.ledger;
 
+import static dev.handofffence.internal.ledger.Lists.any;
+import static dev.handofffence.internal.ledger.Lists.only;
+
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a request has created at the provider, such as a payment (protocol section 5).
+ * What a request has created at the provider, such as a payment (protocol section 5). The quirks
+ * can rewrite the last two components.
  *
  * @param reference null if a success or a rejection was reported without one
  * @param attempts the attempts that the provider has answered with this operation
- * @param successes the reported successes that were not voided
- * @param rejections the reported rejections and reversals, except those after which a retry has
- *     {@linkplain Retries reopened} the operation
- * @param isOpen whether the operation was accepted, and its outcome is missing
+ * @param reports all outcomes that were reported about it
+ * @param rejections the facts that speak against it. At first, those are the rejections and
+ *     reversals among its reports.
+ * @param isOurs whether it counts as created by a request that was answered. At first, that is so
+ *     if it has attempts.
  */
 public record Operation(
     @Nullable String reference,
     List<Request> attempts,
-    List<Fact> successes,
+    List<Fact> reports,
     List<Fact> rejections,
-    boolean isOpen) {
-
-  public boolean hasSuccess() {
-    return !successes.isEmpty();
-  }
+    boolean isOurs) {
 
   /** Whether the provider has answered one of our attempts with this operation. */
   public boolean isOfAttempt() {
     return !attempts.isEmpty();
+  }
+
+  /** Returns the rejections that count, and were reported about this very operation. */
+  public List<Fact> ownRejections() {
+    return only(rejections, reports::contains);
+  }
+
+  /** Whether the operation has failed without ever being paid. */
+  boolean wasDeclined() {
+    return any(reports, Fact::isRejection) && !any(reports, Fact::isSuccess);
+  }
+
+  Operation withRejections(List<Fact> others) {
+    return new Operation(reference, attempts, reports, others, isOurs);
+  }
+
+  Operation asOurs() {
+    return new Operation(reference, attempts, reports, rejections, true);
   }
 }

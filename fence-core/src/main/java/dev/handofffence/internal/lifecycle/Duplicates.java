@@ -25,7 +25,7 @@ record Duplicates(Ledger ledger) {
 
   /** Returns how many effects were reported or are under way, including disputed ones. */
   int effects() {
-    return count(only(operations(), each -> each.hasSuccess() || isKnownToBeOpen(each)));
+    return count(only(operations(), each -> ledger.operations().hasSuccess(each) || isKnownToBeOpen(each)));
   }
 
   /**
@@ -34,7 +34,7 @@ record Duplicates(Ledger ledger) {
    * payment beside A is not yet a duplicate.
    */
   private boolean isKnownToBeOpen(Operation operation) {
-    return operation.isOpen() && !any(requests(), Request::isLoss);
+    return ledger.operations().isOpen(operation) && !any(requests(), Request::isLoss);
   }
 
   /**
@@ -67,7 +67,7 @@ record Duplicates(Ledger ledger) {
   private static int countWithAKey(List<Operation> named, List<Operation> unnamed) {
     List<byte[]> results =
         unnamed.stream()
-            .map(each -> each.successes().get(0).result())
+            .map(each -> each.reports().getFirst().result())
             .filter(Objects::nonNull)
             .toList();
     return (int) Math.max(named.size(), Envelope.countDistinct(results));
@@ -143,7 +143,7 @@ record Duplicates(Ledger ledger) {
   /** Compares the operations of two ledgers. One without a reference is known by its success. */
   private static boolean isSame(Operation one, Operation other) {
     return Objects.equals(one.reference(), other.reference())
-        && (one.reference() != null || one.successes().equals(other.successes()));
+        && (one.reference() != null || one.reports().equals(other.reports()));
   }
 
   // May there be one that nobody has seen?

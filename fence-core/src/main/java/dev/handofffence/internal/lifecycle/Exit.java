@@ -1,6 +1,5 @@
 package dev.handofffence.internal.lifecycle;
 
-import dev.handofffence.internal.ledger.Fact;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,47 +8,56 @@ import org.jspecify.annotations.Nullable;
  */
 public enum Exit {
   /** The effect happened. */
-  SUCCEEDED(Fact.Kind.APPLIED, Retry.NEVER),
+  SUCCEEDED(Report.APPLIED, Retry.NEVER),
   /** Nothing was sent, and the executor requests a retry. */
-  RETRY_BEFORE_EFFECT(Fact.Kind.NOT_SENT, Retry.AFTER_FAILURE),
+  RETRY_BEFORE_EFFECT(Report.NOT_SENT, Retry.AFTER_FAILURE),
   /** Nothing was sent, and the failure is permanent. */
-  FAILED_WITHOUT_EFFECT(Fact.Kind.NOT_SENT, Retry.NEVER),
+  FAILED_WITHOUT_EFFECT(Report.NOT_SENT, Retry.NEVER),
   /** The provider definitively rejected the request. */
-  REJECTED(Fact.Kind.REJECTED, Retry.NEVER),
+  REJECTED(Report.REJECTED, Retry.NEVER),
   /** The provider accepted the request and will report the outcome later. */
-  PENDING(Fact.Kind.ACCEPTED, Retry.NEVER),
+  PENDING(Report.ACCEPTED, Retry.NEVER),
   /** The worker did not start the job, for example because it was stopping. It is due again. */
-  REQUEUED(Fact.Kind.NOT_SENT, Retry.WITHOUT_USING_AN_ATTEMPT),
+  REQUEUED(Report.NOT_SENT, Retry.WITHOUT_USING_AN_ATTEMPT),
   /**
    * The worker could not start the job, for example because an earlier attempt is still running.
    * The job is delayed.
    */
-  POSTPONED(Fact.Kind.NOT_SENT, Retry.WITHOUT_USING_AN_ATTEMPT),
+  POSTPONED(Report.NOT_SENT, Retry.WITHOUT_USING_AN_ATTEMPT),
   /** Nothing was sent, and the executor requests a delay. */
-  SNOOZED(Fact.Kind.NOT_SENT, Retry.WITHOUT_USING_AN_ATTEMPT),
+  SNOOZED(Report.NOT_SENT, Retry.WITHOUT_USING_AN_ATTEMPT),
   /** Like {@link #SNOOZED}, but the provider requested the delay. */
-  THROTTLED(Fact.Kind.NOT_SENT, Retry.WITHOUT_USING_AN_ATTEMPT),
+  THROTTLED(Report.NOT_SENT, Retry.WITHOUT_USING_AN_ATTEMPT),
   /** This worker cannot get the job's payload, account or executor, or cannot bind its scope. */
-  UNAVAILABLE(Fact.Kind.NOT_SENT, Retry.WITHOUT_USING_AN_ATTEMPT),
+  UNAVAILABLE(Report.NOT_SENT, Retry.WITHOUT_USING_AN_ATTEMPT),
   /**
    * The worker stalled before its call, and then did not send, because the contract's limit on the
    * time between handoff and send had passed, or the store no longer allowed it. The job is retried
    * as after a lost lease.
    */
-  SEND_EXPIRED(Fact.Kind.NOT_SENT, Retry.AFTER_LOSS),
+  SEND_EXPIRED(Report.NOT_SENT, Retry.AFTER_LOSS),
   /**
    * Like {@link #LEASE_LOST}, but the lease ended during the handoff, and the worker knows that
    * nothing was sent.
    */
-  HANDOFF_EXPIRED(Fact.Kind.NOT_SENT, Retry.AFTER_LOSS),
+  HANDOFF_EXPIRED(Report.NOT_SENT, Retry.AFTER_LOSS),
   /** The executor reports that it is unknown whether there was an effect. */
-  AMBIGUOUS(Fact.Kind.AMBIGUOUS, Retry.AFTER_FAILURE),
+  AMBIGUOUS(Report.UNANSWERED, Retry.AFTER_FAILURE),
   /** Like {@link #AMBIGUOUS}, but the executor requests reconciliation instead of a retry. */
-  RECONCILE(Fact.Kind.AMBIGUOUS, Retry.NEVER),
+  RECONCILE(Report.UNANSWERED, Retry.NEVER),
   /** The executor threw an exception. */
   THREW(null, Retry.AFTER_FAILURE),
   /** The lease expired, or the scope was disabled while the attempt was running. */
   LEASE_LOST(null, Retry.AFTER_LOSS);
+
+  /** What an exit says about the request. */
+  enum Report {
+    NOT_SENT,
+    UNANSWERED,
+    ACCEPTED,
+    APPLIED,
+    REJECTED
+  }
 
   /** Whether and when an exit leads to another attempt. */
   enum Retry {
@@ -64,11 +72,11 @@ public enum Exit {
   }
 
   /** What the exit says about the request; null if only the handoff record can tell. */
-  final Fact.@Nullable Kind report;
+  final @Nullable Report report;
 
   final Retry retry;
 
-  Exit(Fact.@Nullable Kind report, Retry retry) {
+  Exit(@Nullable Report report, Retry retry) {
     this.report = report;
     this.retry = retry;
   }
@@ -97,6 +105,6 @@ public enum Exit {
 
   /** Whether the attempt may have created an operation that the provider has not rejected. */
   public boolean mayHaveEffect() {
-    return report != Fact.Kind.NOT_SENT && report != Fact.Kind.REJECTED;
+    return report != Report.NOT_SENT && report != Report.REJECTED;
   }
 }

@@ -3,6 +3,7 @@ package dev.handofffence.internal.lifecycle;
 import dev.handofffence.internal.ledger.Fact;
 import dev.handofffence.operator.SettlementLine;
 import java.util.List;
+import java.util.Optional;
 
 /** Turns a line of a settlement report into facts. {@link JobLines} chooses which. */
 final class LineFacts {
@@ -14,8 +15,10 @@ final class LineFacts {
     if (line.isOpposite()) {
       return Mismatch.RETURNED_AMOUNT.about(line.reference());
     }
+    Fact.Status taken = line.isPending() ? Fact.Status.ACCEPTED : Fact.Status.APPLIED;
+    Fact.Status failed = line.isReversed() ? Fact.Status.REVERSED : Fact.Status.REJECTED;
     String code = line.rejectionCode().orElse(null);
-    return Fact.reported(kindOf(line), Fact.Source.SETTLEMENT, line.reference(), code, null);
+    return Fact.outcome(code == null ? taken : failed, Fact.Source.SETTLEMENT, line.reference(), code, null);
   }
 
   /** Returns a disputed success, which keeps a job from sending, and asks an operator. */
@@ -26,14 +29,7 @@ final class LineFacts {
   }
 
   /** Returns a value that is equal for two lines with the same status. */
-  static Fact.Kind kindOf(SettlementLine line) {
-    if (line.isOpposite()) {
-      return Fact.Kind.LISTED;
-    } else if (line.isPending()) {
-      return Fact.Kind.ACCEPTED;
-    } else if (line.rejectionCode().isEmpty()) {
-      return Fact.Kind.APPLIED;
-    }
-    return line.isReversed() ? Fact.Kind.REVERSED : Fact.Kind.REJECTED;
+  static Optional<Fact.Status> kindOf(SettlementLine line) {
+    return Optional.ofNullable(of(line).status());
   }
 }

@@ -49,7 +49,7 @@ public record LookupStart(Instant at, long revision, @Nullable String operation)
     return only(
         found,
         each ->
-            !(isRunning && each.is(Fact.Kind.REJECTED)) && !mayShowEarlierTry(each, job, delay));
+            !(isRunning && each.is(Fact.Status.REJECTED)) && !mayShowEarlierTry(each, job, delay));
   }
 
   /**
@@ -66,7 +66,7 @@ public record LookupStart(Instant at, long revision, @Nullable String operation)
             ? job.row.awaitedWorker != null
             : delay.bound().map(lag -> at.isBefore(answeredAt.plus(lag))).orElse(true);
     return isTooSoon
-        && found.is(Fact.Kind.REJECTED)
+        && found.is(Fact.Status.REJECTED)
         && any(ledger.operations().open(), each -> each.equals(found.reference()))
         && (ledger.requests().all().size() > 1
             || ledger.requests().mayHaveUnnamedDecline()

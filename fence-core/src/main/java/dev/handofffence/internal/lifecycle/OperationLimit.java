@@ -3,11 +3,12 @@ package dev.handofffence.internal.lifecycle;
 import dev.handofffence.internal.ledger.Fact;
 import dev.handofffence.internal.ledger.Lists;
 import java.util.ArrayList;
-import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the operations that webhooks, reports and lookups can add to one job (protocol section 5).
@@ -29,16 +30,16 @@ public final class OperationLimit {
     if (stored.size() + facts.size() <= MAX) {
       return facts;
     }
-    Map<Fact.Kind, Set<String>> operations = new EnumMap<>(Fact.Kind.class);
+    Map<Fact.@Nullable Status, Set<String>> operations = new HashMap<>();
     for (Fact fact : stored) {
       if (fact.reference() != null) {
-        operations.computeIfAbsent(fact.kind(), kind -> new HashSet<>()).add(fact.reference());
+        operations.computeIfAbsent(fact.status(), _ -> new HashSet<>()).add(fact.reference());
       }
     }
     List<Fact> admitted = new ArrayList<>();
     for (Fact fact : facts) {
       String reference = fact.reference();
-      Set<String> ofKind = operations.computeIfAbsent(fact.kind(), kind -> new HashSet<>());
+      Set<String> ofKind = operations.computeIfAbsent(fact.status(), _ -> new HashSet<>());
       if (reference == null) {
         admitted.add(fact);
       } else if (ofKind.size() < MAX || ofKind.contains(reference) || job.hasReference(reference)) {

@@ -29,7 +29,7 @@ final class ReferenceCorrection {
         .filter(own ->
             !any(ledger.reports().about(own), each -> each.source() != Fact.Source.SETTLEMENT))
         .map(own ->
-            Fact.reported(Fact.Kind.REJECTED, Fact.Source.OPERATOR, own, "wrong_reference", null));
+            Fact.outcome(Fact.Status.REJECTED, Fact.Source.OPERATOR, own, "wrong_reference", null));
   }
 
   /**

@@ -10,7 +10,7 @@ import dev.handofffence.fixture.RowLocks;
 import dev.handofffence.fixture.Store;
 import dev.handofffence.internal.ledger.Declaration;
 import dev.handofffence.internal.ledger.Fact;
-import dev.handofffence.internal.ledger.Fact.Kind;
+import dev.handofffence.internal.jobs.FactRows.Kind;
 import dev.handofffence.internal.ledger.Fact.Source;
 import dev.handofffence.internal.ledger.Permit;
 import dev.handofffence.internal.lifecycle.Cause;
@@ -64,9 +64,9 @@ class StoredJobTest {
     apply(ended(1, Exit.PENDING, "op_1"));
     failOver();
     Declaration bank = Declaration.of("bank", ProviderSafety.IDEMPOTENT, null, read().now());
-    Fact declined = Fact.reported(Kind.REJECTED, Source.RECONCILER, "op_1", "no", null);
+    Fact declined = FactRows.reported(Kind.REJECTED, Source.RECONCILER, "op_1", "no", null);
     apply(new Cause.Reported(declined.foundBy(bank)));
-    Fact missed = Fact.reported(Kind.NOT_FOUND, Source.RECONCILER, null, null, null);
+    Fact missed = FactRows.reported(Kind.NOT_FOUND, Source.RECONCILER, null, null, null);
     apply(new Cause.Resolved(missed.foundBy(bank)));
     assertThat(read().isFinished()).isTrue();
 
@@ -74,14 +74,14 @@ class StoredJobTest {
     store.lease(work, WORKER);
     apply(
         new Cause.Reported(
-            Fact.reported(Kind.APPLIED, Source.APPLICATION, "op_2", null, new byte[] {'x'})));
+            FactRows.reported(Kind.APPLIED, Source.APPLICATION, "op_2", null, new byte[] {'x'})));
     apply(ended(read().row().generation, Exit.SUCCEEDED, "op_2"));
     store.database.execute("DELETE FROM durable.completion_event"); // the callback has run
-    apply(new Cause.Reported(Fact.reported(Kind.REJECTED, Source.APPLICATION, "op_2", "no", null)));
+    apply(new Cause.Reported(FactRows.reported(Kind.REJECTED, Source.APPLICATION, "op_2", "no", null)));
     assertThat(read().row().yesReported).isTrue();
     assertThat(new MemoryJob(read()).context().awaitsCallback()).isTrue();
 
-    apply(new Cause.Resolved(Fact.reported(Kind.APPLIED, Source.OPERATOR, null, null, null)));
+    apply(new Cause.Resolved(FactRows.reported(Kind.APPLIED, Source.OPERATOR, null, null, null)));
     assertThat(new MemoryJob(read()).context().awaitsCallback()).isFalse();
   }
 

@@ -81,7 +81,7 @@ class AcceptanceStoriesTest {
         manual: attempt pending, webhook applied a, webhook applied b -> effect yes, conflicts duplicate_effect
         manual: attempt pending, webhook applied a, webhook rejected b -> effect yes, conflicts none
         manual: attempt pending, webhook applied a, webhook reversed b -> effect yes, conflicts rejected_effect
-        [Acknowledgments.nameOf] manual: attempt pending, report rejected a and accepted b -> state awaiting_outcome, reference b, rejected false
+        [LateNames.nameOf] manual: attempt pending, report rejected a and accepted b -> state awaiting_outcome, reference b, rejected false
         manual: attempt pending, webhook rejected a, webhook applied b -> state failed, effect yes, conflicts unexpected_effect
         """);
   }
@@ -96,14 +96,14 @@ class AcceptanceStoriesTest {
         unkeyed: attempt rejected a, retry, attempt pending, lookup rejected b -> effect unknown
         unkeyed: attempt rejected a, retry, attempt pending, webhook rejected b, wait 10m, lookup rejected -> state failed, effect no
         manual: attempt pending, webhook rejected a, retry, attempt pending, webhook applied b, webhook reversed b -> effect no, conflicts none
-        [Acknowledgments.appearedWith] manual: attempt pending, report rejected a and rejected b, retry, attempt pending, report rejected b -> state awaiting_outcome, reference none
+        [LateNames.appearedWith] manual: attempt pending, report rejected a and rejected b, retry, attempt pending, report rejected b -> state awaiting_outcome, reference none
         manual: attempt pending, webhook rejected a, retry, attempt pending, webhook reversed a -> state awaiting_outcome, effect unknown
         manual: attempt rejected a, retry, attempt pending, webhook rejected a -> state awaiting_outcome
         manual: attempt rejected a, retry, attempt pending, webhook rejected b -> state awaiting_outcome, effect unknown
-        [Acknowledgments.nameOf] manual: attempt rejected, retry, attempt pending, webhook rejected a -> state awaiting_outcome, effect unknown
+        [LateNames.nameOf] manual: attempt rejected, retry, attempt pending, webhook rejected a -> state awaiting_outcome, effect unknown
         manual: attempt rejected, retry, attempt pending, webhook applied a, webhook reversed a -> effect no
-        [Acknowledgments.isEarlierCall] manual: attempt retry_before_effect, wait 1m, attempt pending, webhook rejected a -> effect unknown
-        [Acknowledgments.wasStopped] manual: attempt requeued code=DUR176, attempt pending, webhook rejected a -> state failed, effect no
+        [LateNames.isEarlierCall] manual: attempt retry_before_effect, wait 1m, attempt pending, webhook rejected a -> effect unknown
+        [LateNames.isEarlierCall] manual: attempt requeued code=DUR176, attempt pending, webhook rejected a -> state failed, effect no
         manual: attempt requeued code=canceled_by_worker, attempt pending, webhook rejected a -> state failed, effect no
         manual: attempt postponed code=account_changed_since_claim, wait 1m, attempt pending, webhook rejected a -> effect no
         manual: attempt retry_before_effect code=canceled, wait 1m, attempt pending, webhook rejected a -> effect unknown

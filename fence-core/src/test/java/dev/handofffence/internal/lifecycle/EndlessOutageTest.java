@@ -6,6 +6,7 @@ import dev.handofffence.Effect;
 import dev.handofffence.LookupDelay;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
+import dev.handofffence.internal.jobs.FactRows;
 import dev.handofffence.internal.ledger.Fact;
 import dev.handofffence.operator.SuspendReason;
 import java.time.Duration;
@@ -31,7 +32,7 @@ class EndlessOutageTest {
     "RECONCILE_BEFORE_RETRY, RULED_OUT, 2",
     "PROVIDER_KEYED, RULED_OUT, 2"
   })
-  void operations_areBoundedAndCallAPerson(ProviderSafety safety, Fact.Kind answer, int limit) {
+  void operations_areBoundedAndCallAPerson(ProviderSafety safety, FactRows.Kind answer, int limit) {
     int atLimit = 0;
     for (int seed = 0; seed < 300; seed++) {
       Outage outage = new Outage(safety, answer, new SplittableRandom(seed));
@@ -56,10 +57,10 @@ class EndlessOutageTest {
     assertThat(atLimit).isGreaterThan(50);
   }
 
-  private static Cause emptyLookup(MemoryJob job, ProviderSafety safety, Fact.Kind kind) {
+  private static Cause emptyLookup(MemoryJob job, ProviderSafety safety, FactRows.Kind kind) {
     Instant now = job.job().now();
     Fact answer =
-        Fact.reported(kind, Fact.Source.RECONCILER, null, null, null)
+        FactRows.reported(kind, Fact.Source.RECONCILER, null, null, null)
             .foundBy(MemoryJob.declaration(safety, now));
     var delay = LookupDelay.atMost(Duration.ofMinutes(5));
     var start = new LookupStart(now, job.job().revision(), null);
@@ -70,12 +71,12 @@ class EndlessOutageTest {
 
   private static final class Outage {
     private final ProviderSafety safety;
-    private final Fact.Kind answer;
+    private final FactRows.Kind answer;
     private final SplittableRandom random;
     private final List<Instant> operations = new ArrayList<>();
     private MemoryJob job;
 
-    Outage(ProviderSafety safety, Fact.Kind answer, SplittableRandom random) {
+    Outage(ProviderSafety safety, FactRows.Kind answer, SplittableRandom random) {
       this.answer = answer;
       this.safety = safety;
       this.random = random;

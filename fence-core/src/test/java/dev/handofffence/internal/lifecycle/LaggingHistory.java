@@ -8,6 +8,7 @@ import static dev.handofffence.internal.ledger.Fact.Source.RECONCILER;
 import dev.handofffence.LookupDelay;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.WorkState;
+import dev.handofffence.internal.jobs.FactRows;
 import dev.handofffence.internal.ledger.Declaration;
 import dev.handofffence.internal.ledger.Fact;
 import dev.handofffence.internal.lifecycle.LaggingProvider.Payment;
@@ -197,7 +198,7 @@ final class LaggingHistory {
       apply(found.size() > 1 ? new Cause.Found(found, Map.of()) : new Cause.Resolved(found.get(0)));
       return;
     }
-    Fact nothing = Fact.reported(Fact.Kind.NOT_FOUND, RECONCILER, null, null, null);
+    Fact nothing = FactRows.reported(FactRows.Kind.NOT_FOUND, RECONCILER, null, null, null);
     List<Fact> answers =
         (found.isEmpty() ? List.of(nothing) : found)
             .stream().map(each -> each.foundBy(declaration())).toList();
@@ -260,7 +261,7 @@ final class LaggingHistory {
 
   private static Fact fact(Payment payment, Fact.Source source, @Nullable String reference) {
     return payment.isPaid
-        ? Fact.reported(Fact.Kind.APPLIED, source, reference, null, null)
-        : Fact.reported(Fact.Kind.REJECTED, source, reference, "declined", null);
+        ? FactRows.reported(FactRows.Kind.APPLIED, source, reference, null, null)
+        : FactRows.reported(FactRows.Kind.REJECTED, source, reference, "declined", null);
   }
 }

@@ -72,17 +72,8 @@ class LongHistoryTest {
     List<Fact> reports = new ArrayList<>();
     List<Permit> permits = new ArrayList<>();
     for (int n = 1; n <= attempts; n++) {
-      Fact report =
-          new Fact(
-              Fact.Kind.AMBIGUOUS,
-              Fact.Source.WORKER,
-              n,
-              2 * n,
-              null,
-              "timeout",
-              null,
-              declared,
-              0);
+      var stamp = new Fact.Stamp(Fact.Source.WORKER, n, 2 * n, declared);
+      Fact report = new Fact.Unanswered(stamp, "timeout", false, false);
       reports.add(report);
       permits.add(new Permit(n, worker, declared, true, PermitState.UNKNOWN, report));
     }
@@ -92,7 +83,6 @@ class LongHistoryTest {
 
     assertThat(ledger.requests().open()).hasSize(attempts);
     assertThat(ledger.reports().isSending()).isFalse();
-    assertThat(permits.stream().map(each -> PermitStates.stateOf(ledger, each)).distinct())
-        .containsOnly(PermitState.UNKNOWN);
+    assertThat(PermitStates.withEffect(ledger)).hasSize(attempts);
   }
 }

@@ -3,7 +3,6 @@ package dev.handofffence.internal.ledger;
 import static dev.handofffence.internal.ledger.Lists.any;
 import static dev.handofffence.internal.ledger.Lists.only;
 
-import dev.handofffence.internal.ledger.Fact.Kind;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,42 +12,39 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules for a provider that accepts a request, and names its operation only later, as a bank
- * does with a file of transfers. Such an attempt is stored as ambiguous, with an {@linkplain
- * Fact#acknowledgmentOf acknowledgment}. Once it is clear which operation is its own, it counts as
- * if the provider had answered it with that one. Until then, it is an open request.
+ * Quirk: a provider accepts a request, and names its operation only later, as a bank does with a
+ * file of transfers. Such an attempt is unanswered, and has an {@link Fact.Acknowledgment}. <b>Once
+ * it is clear which operation is its own, it counts as answered with that one.</b> Until then, it
+ * is accepted without a reference, which is an open request.
  */
-final class Acknowledgments {
-  /**
-   * An executor may pass on a provider's status as its code, so none of these may look like one.
-   */
-  private static final String STOPPED =
-      "DUR\\d+|canceled_by_worker|send_time_limit_passed|account_changed_since_claim|scope_unavailable";
-
+final class LateNames {
   private final List<Permit> senders;
   private final List<Fact> reports;
 
   /** The operation of each accepted attempt by its generation, or null while that is not clear. */
   private final Map<Integer, @Nullable String> names = new TreeMap<>();
 
-  Acknowledgments(List<Permit> permits, List<Fact> reports, List<Fact> acknowledgments) {
+  private LateNames(List<Permit> permits, List<Fact> reports) {
     this.senders = only(permits, Permit::wasAbleToSend);
     this.reports = reports;
-    acknowledgments.forEach(each -> names.put(each.generation(), null));
+    only(reports, Fact.Acknowledgment.class::isInstance)
+        .forEach(each -> names.put(each.generation(), null));
     for (int attempt : List.copyOf(names.keySet())) {
       names.put(attempt, nameOf(attempt).orElse(null));
     }
   }
 
-  boolean includes(int generation) {
-    return names.containsKey(generation);
+  static List<Fact> apply(List<Permit> permits, List<Fact> reports) {
+    return reports.stream().map(new LateNames(permits, reports)::complete).toList();
   }
 
-  /** Returns what a stored report means. Only that of an accepted attempt changes. */
-  Fact complete(Fact report) {
-    return report.source() == Fact.Source.WORKER && includes(report.generation())
-        ? report.accepted(names.get(report.generation()))
-        : report;
+  private Fact complete(Fact report) {
+    if (report.source() != Fact.Source.WORKER || !names.containsKey(report.generation())) {
+      return report;
+    }
+    String name = names.get(report.generation());
+    return new Fact.Outcome(
+        report.stamp(), Fact.Status.ACCEPTED, name, report.code(), null, report.followsRepeat());
   }
 
   /**
@@ -79,7 +75,7 @@ final class Acknowledgments {
     }
     candidates.values().removeIf(about -> !appearedWith(attempt, about));
     boolean isFirstCall = earlier.isEmpty() && !any(reports, each -> wasRepeated(each, attempt));
-    Predicate<Fact> isOwn = each -> isFirstCall ? !each.isRejection() : each.is(Kind.APPLIED);
+    Predicate<Fact> isOwn = each -> isFirstCall ? !each.isRejection() : each.isSuccess();
     return candidates.entrySet().stream()
         .filter(operation -> any(operation.getValue(), isOwn))
         .map(Map.Entry::getKey)
@@ -91,18 +87,14 @@ final class Acknowledgments {
     return report.generation() == attempt && report.followsRepeat();
   }
 
+  /** An attempt that the library has stopped, as for a pause or a shutdown, has made no call. */
   private boolean isEarlierCall(Fact report, int attempt) {
     boolean isCall =
         report.isRequest()
-            || (report.is(Kind.NOT_SENT)
-                && !wasStopped(report)
+            || (report instanceof Fact.NotSent refused
+                && !refused.wasStopped()
                 && any(senders, each -> each.generation() == report.generation()));
     return isCall && (report.generation() < attempt || report.source() == Fact.Source.LOST_ATTEMPT);
-  }
-
-  /** Whether the library itself has kept the attempt from calling, as for a pause or a shutdown. */
-  private static boolean wasStopped(Fact report) {
-    return report.code() != null && report.code().matches(STOPPED);
   }
 
   /**

@@ -1,0 +1,36 @@
+package dev.handofffence.internal.ledger;
+
+import static dev.handofffence.internal.ledger.Lists.only;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Quirk: a worker stalls, and reports only after the store has ended its claim. <b>The late report
+ * takes the place of the one in the attempt's permit.</b>
+ *
+ * <p>A worker knows better than the store what its attempt has done. If its lease expires after the
+ * handoff, the store must assume that it has sent. When the worker then reports that it could not
+ * even connect to the bank, that assumption is dropped, and the effect is no.
+ */
+final class LateReports {
+
+  private LateReports() {}
+
+  /** Returns the reports in the permits that were not replaced, and then the other facts. */
+  static List<Fact> apply(List<Permit> permits, List<Fact> otherFacts) {
+    Set<Integer> late = new HashSet<>();
+    for (Fact report : only(otherFacts, each -> each.source() == Fact.Source.WORKER)) {
+      late.add(report.generation());
+    }
+    List<Fact> onTime = new ArrayList<>();
+    for (Permit permit : permits) {
+      if (permit.report() != null && !late.contains(permit.generation())) {
+        onTime.add(permit.report());
+      }
+    }
+    return Lists.concat(onTime, otherFacts);
+  }
+}
