@@ -216,7 +216,9 @@ class StoredJobTest {
         exit == Exit.SUCCEEDED ? null : "code",
         null,
         exit == Exit.PENDING ? Duration.ofDays(1) : null,
-        reference);
+        reference,
+        /* wasStopped= */ false,
+        /* followsRepeat= */ false);
   }
 
   private void apply(Cause cause) throws SQLException {
