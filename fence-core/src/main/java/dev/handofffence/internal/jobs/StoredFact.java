@@ -79,7 +79,8 @@ public record StoredFact(FactKind kind, @Nullable String code) {
    *
    * @param failover 0 unless the row is a loss
    */
-  Fact toFact(Fact.Stamp stamp, @Nullable String reference, byte @Nullable [] result, int failover) {
+  Fact toFact(
+      Fact.Stamp stamp, @Nullable String reference, byte @Nullable [] result, int failover) {
     boolean isOfAttempt = stamp.source() == Source.WORKER || stamp.source() == Source.LOST_ATTEMPT;
     boolean isRepeat = isOfAttempt && meansRepeat(code);
     return switch (kind) {
@@ -113,7 +114,8 @@ public record StoredFact(FactKind kind, @Nullable String code) {
         return new Note(stamp, mismatch.getKey(), reference, null);
       }
     }
-    return new Note(stamp, reference == null ? Note.Kind.LISTED : Note.Kind.QUESTION, reference, code);
+    return new Note(
+        stamp, reference == null ? Note.Kind.LISTED : Note.Kind.QUESTION, reference, code);
   }
 
   /** Whether an attempt's code says that the library has kept it from calling. */

@@ -74,23 +74,25 @@ public record PlainRule(Story story) {
   /**
    * Judges a success. An operator who knew of every rejection has the last word. Anyone else is
    * believed if the operation was not rejected, and we can have caused it.
-   *
-   * <p>An attempt that was answered has created that operation, and no other one. A call that timed
-   * out can have created any, even if it was ruled out, because that was only an inference. So can
-   * an attempt that is still sending, because a webhook often overtakes the response.
    */
   Standing standing(Fact success, Operation operation) {
-    if (success.source() == OPERATOR
-        && story.rejections().stream().allMatch(each -> follows(success, each))) {
+    if (success.source() == OPERATOR && !any(story.rejections(), it -> !follows(success, it))) {
       return Standing.CONFIRMED;
     } else if (!operation.rejections().isEmpty()) {
       return Standing.CONTRADICTED;
     }
-    boolean isExplained =
-        operation.isOurs()
-            || story.reports().isSending()
-            || any(story.requests(), each -> !each.isAnswered() && each.beganBefore(success));
-    return isExplained ? Standing.CONFIRMED : Standing.UNEXPLAINED;
+    return isExplained(success, operation) ? Standing.CONFIRMED : Standing.UNEXPLAINED;
+  }
+
+  /**
+   * An attempt that was answered has created that operation, and no other one. A call that timed
+   * out can have created any, even if it was ruled out, because that was only an inference. So can
+   * an attempt that is still sending, because a webhook often overtakes the response.
+   */
+  boolean isExplained(Fact success, Operation operation) {
+    return operation.isOurs()
+        || story.reports().isSending()
+        || any(story.requests(), each -> !each.isAnswered() && each.beganBefore(success));
   }
 
   // Operations

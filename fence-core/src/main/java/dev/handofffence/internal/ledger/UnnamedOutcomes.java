@@ -44,7 +44,7 @@ final class UnnamedOutcomes {
    */
   private static Operation withOrigin(Operation operation, PlainRule rule) {
     List<Fact> successes = rule.successesOf(operation);
-    if (any(successes, each -> rule.standing(each, operation) != Successes.Standing.UNEXPLAINED)) {
+    if (any(successes, each -> rule.isExplained(each, operation))) {
       return operation;
     }
     List<Operation> origins =

@@ -25,7 +25,8 @@ record Duplicates(Ledger ledger) {
 
   /** Returns how many effects were reported or are under way, including disputed ones. */
   int effects() {
-    return count(only(operations(), each -> ledger.operations().hasSuccess(each) || isKnownToBeOpen(each)));
+    return count(
+        only(operations(), each -> ledger.operations().hasSuccess(each) || isKnownToBeOpen(each)));
   }
 
   /**

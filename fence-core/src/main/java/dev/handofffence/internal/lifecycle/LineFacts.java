@@ -18,7 +18,8 @@ final class LineFacts {
     Fact.Status taken = line.isPending() ? Fact.Status.ACCEPTED : Fact.Status.APPLIED;
     Fact.Status failed = line.isReversed() ? Fact.Status.REVERSED : Fact.Status.REJECTED;
     String code = line.rejectionCode().orElse(null);
-    return Fact.outcome(code == null ? taken : failed, Fact.Source.SETTLEMENT, line.reference(), code, null);
+    return Fact.outcome(
+        code == null ? taken : failed, Fact.Source.SETTLEMENT, line.reference(), code, null);
   }
 
   /** Returns a disputed success, which keeps a job from sending, and asks an operator. */

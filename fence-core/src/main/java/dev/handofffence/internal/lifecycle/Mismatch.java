@@ -1,8 +1,8 @@
 package dev.handofffence.internal.lifecycle;
 
 import dev.handofffence.internal.ledger.Fact;
-import dev.handofffence.internal.ledger.Note;
 import dev.handofffence.internal.ledger.Lists;
+import dev.handofffence.internal.ledger.Note;
 import dev.handofffence.operator.WorkConflict;
 import java.util.List;
 import java.util.Objects;

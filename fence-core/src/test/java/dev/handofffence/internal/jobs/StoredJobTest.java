@@ -8,9 +8,9 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Declarations;
 import dev.handofffence.fixture.RowLocks;
 import dev.handofffence.fixture.Store;
+import dev.handofffence.internal.jobs.FactRows.Kind;
 import dev.handofffence.internal.ledger.Declaration;
 import dev.handofffence.internal.ledger.Fact;
-import dev.handofffence.internal.jobs.FactRows.Kind;
 import dev.handofffence.internal.ledger.Fact.Source;
 import dev.handofffence.internal.ledger.Permit;
 import dev.handofffence.internal.lifecycle.Cause;
@@ -77,7 +77,9 @@ class StoredJobTest {
             FactRows.reported(Kind.APPLIED, Source.APPLICATION, "op_2", null, new byte[] {'x'})));
     apply(ended(read().row().generation, Exit.SUCCEEDED, "op_2"));
     store.database.execute("DELETE FROM durable.completion_event"); // the callback has run
-    apply(new Cause.Reported(FactRows.reported(Kind.REJECTED, Source.APPLICATION, "op_2", "no", null)));
+    apply(
+        new Cause.Reported(
+            FactRows.reported(Kind.REJECTED, Source.APPLICATION, "op_2", "no", null)));
     assertThat(read().row().yesReported).isTrue();
     assertThat(new MemoryJob(read()).context().awaitsCallback()).isTrue();
 
