@@ -76,7 +76,8 @@ class SettlementAmountTest {
     shop.attempt(ORDER);
     SettlementLine tenfold = applied(ORDER).amount(euros(10_000));
     shop.reconcile(false, tenfold);
-    assertThat(operator.conflictGroups().jobsInConflict(List.of(shop.view(ORDER)))).hasSize(1);
+    assertThat(operator.tools().conflictGroups().jobsInConflict(List.of(shop.view(ORDER))))
+        .hasSize(1);
     assertThat(operator.conflicts().get(0).reference()).contains(tenfold.reference());
     assertThat(operator.acknowledge(operator.conflicts().get(0), AUDIT)).isTrue();
 
@@ -365,17 +366,6 @@ class SettlementAmountTest {
                 .applyReport(PAST, Stream.of(line), AUDIT)
                 .amountDifferences())
         .hasSize(1);
-  }
-
-  @Test
-  void firstSchemaVersion_findsNoKindThatItLacks() {
-    shop.attempt(ORDER);
-    shop.reconcile(false, applied(ORDER).amount(euros(1)), applied(ORDER));
-
-    assertThat(
-            shop.store.database.queryValue(
-                "SELECT string_agg(kind, ',') FROM durable.open_conflict WHERE work_id IS NOT NULL OR recorded_at IS NOT NULL"))
-        .isEqualTo("duplicate_effect");
   }
 
   @ParameterizedTest

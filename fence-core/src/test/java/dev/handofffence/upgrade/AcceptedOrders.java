@@ -51,9 +51,9 @@ public final class AcceptedOrders {
         }
       }
     }
-    // Only the idempotency key of a charge would let this library repeat an unanswered request.
-    shop.operator.retry(WorkFilter.all().contract(Shop.DEBIT.name()), Shop.AUDIT);
-    shop.operator.retry(WorkFilter.all().contract(Shop.PAYOUT.name()), Shop.AUDIT);
+    for (var contract : Shop.CONTRACTS) {
+      shop.operator.retry(WorkFilter.byKey(contract.name() + "-waiting"), Shop.AUDIT);
+    }
     runWorker();
     ChildJvm.print(
         pending + " pending, " + Math.min(lookups.get(), 4) + " lookups, " + sends + " sends");
@@ -61,7 +61,7 @@ public final class AcceptedOrders {
       Set<Effect> effects = new TreeSet<>();
       for (WorkView job : shop.operator.list(WorkFilter.all(), 100)) {
         if (job.key().endsWith(fate)) {
-          effects.add(shop.operator.details(job).work().effect());
+          effects.add(AnyRelease.current(shop.operator, job).effect());
         }
       }
       ChildJvm.print(fate + " " + effects);
