@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,17 +75,14 @@ final class LateNames {
       }
     }
     candidates.values().removeIf(about -> !appearedWith(attempt, about));
-    boolean isFirstCall = earlier.isEmpty() && !any(reports, each -> wasRepeated(each, attempt));
+    boolean isFirstCall =
+        earlier.isEmpty() && !any(reports, it -> it.generation() == attempt && it.followsRepeat());
     Predicate<Fact> isOwn = each -> isFirstCall ? !each.isRejection() : each.isSuccess();
     return candidates.entrySet().stream()
         .filter(operation -> any(operation.getValue(), isOwn))
         .map(Map.Entry::getKey)
         .findFirst()
         .or(() -> candidates.keySet().stream().filter(name -> isFirstCall).findFirst());
-  }
-
-  private static boolean wasRepeated(Fact report, int attempt) {
-    return report.generation() == attempt && report.followsRepeat();
   }
 
   /** An attempt that the library has stopped, as for a pause or a shutdown, has made no call. */
@@ -103,11 +101,8 @@ final class LateNames {
    * keeps the job from sending, so it can only be that of the last attempt.
    */
   private boolean appearedWith(int attempt, List<Fact> about) {
-    int first =
-        only(about, Fact::isVerdict).stream()
-            .mapToInt(Fact::generation)
-            .min()
-            .orElse(Integer.MAX_VALUE);
+    IntStream generations = only(about, Fact::isVerdict).stream().mapToInt(Fact::generation);
+    int first = generations.min().orElse(Integer.MAX_VALUE);
     return first >= attempt
         && !any(about, Fact::isOfAttempt)
         && !any(senders, each -> each.generation() > attempt && each.generation() <= first);

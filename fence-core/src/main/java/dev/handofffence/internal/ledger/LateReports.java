@@ -1,11 +1,12 @@
 package dev.handofffence.internal.ledger;
 
 import static dev.handofffence.internal.ledger.Lists.only;
+import static java.util.stream.Collectors.toSet;
 
-import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Quirk: a worker stalls, and reports only after the store has ended its claim. <b>The late report
@@ -21,16 +22,10 @@ final class LateReports {
 
   /** Returns the reports in the permits that were not replaced, and then the other facts. */
   static List<Fact> apply(List<Permit> permits, List<Fact> otherFacts) {
-    Set<Integer> late = new HashSet<>();
-    for (Fact report : only(otherFacts, each -> each.source() == Fact.Source.WORKER)) {
-      late.add(report.generation());
-    }
-    List<Fact> onTime = new ArrayList<>();
-    for (Permit permit : permits) {
-      if (permit.report() != null && !late.contains(permit.generation())) {
-        onTime.add(permit.report());
-      }
-    }
-    return Lists.concat(onTime, otherFacts);
+    List<Fact> late = only(otherFacts, each -> each.source() == Fact.Source.WORKER);
+    Set<Integer> replaced = late.stream().map(Fact::generation).collect(toSet());
+    Stream<Fact> onTime =
+        only(permits, it -> !replaced.contains(it.generation())).stream().map(Permit::report);
+    return Lists.concat(onTime.filter(Objects::nonNull).toList(), otherFacts);
   }
 }

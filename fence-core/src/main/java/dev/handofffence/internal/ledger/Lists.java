@@ -1,7 +1,6 @@
 package dev.handofffence.internal.ledger;
 
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.function.Predicate;
 
@@ -14,16 +13,13 @@ public final class Lists {
 
   /** Returns the values that match. */
   public static <T> List<T> only(List<T> values, Predicate<T> condition) {
-    if (values.isEmpty()) {
-      return Collections.emptyList();
-    }
     List<T> matching = new ArrayList<>();
     for (T value : values) {
       if (condition.test(value)) {
         matching.add(value);
       }
     }
-    return Collections.unmodifiableList(matching);
+    return matching.isEmpty() ? List.of() : List.copyOf(matching);
   }
 
   /** Whether a value matches. */

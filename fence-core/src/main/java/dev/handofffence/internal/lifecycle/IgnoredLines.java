@@ -1,12 +1,10 @@
 package dev.handofffence.internal.lifecycle;
 
 import dev.handofffence.internal.ledger.Fact;
-import dev.handofffence.internal.ledger.Permit;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.LongStream;
-import java.util.stream.Stream;
 
 /**
  * The references and provider keys in the lines of a report that were not recorded. Such a line may
@@ -25,13 +23,8 @@ public final class IgnoredLines {
 
   /** Whether a line has the job's provider key, or the reference of one of its operations. */
   public boolean name(Job job, UUID providerKey) {
-    Stream<Fact> ofAttempts =
-        job.facts().permits().stream().map(Permit::report).filter(Objects::nonNull);
     return contains(providerKey.toString())
-        || Stream.concat(ofAttempts, job.facts().outcomes().stream())
-            .map(Fact::reference)
-            .filter(Objects::nonNull)
-            .anyMatch(this::contains);
+        || job.storedFacts().map(Fact::reference).filter(Objects::nonNull).anyMatch(this::contains);
   }
 
   public boolean isEmpty() {

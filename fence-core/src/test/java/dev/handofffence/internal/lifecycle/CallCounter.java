@@ -1,5 +1,6 @@
 package dev.handofffence.internal.lifecycle;
 
+import dev.handofffence.internal.jobs.StoredFact;
 import dev.handofffence.internal.ledger.Ledger;
 import java.io.IOException;
 import java.io.InputStream;
@@ -13,11 +14,11 @@ import net.bytebuddy.jar.asm.Type;
 
 /**
  * Measures the work of the rules without a clock. It loads its own copy of the packages {@code
- * ledger} and {@code lifecycle}, in which every method and lambda counts its calls.
+ * ledger}, {@code lifecycle} and {@code jobs}, in which every method and lambda counts its calls.
  */
 public final class CallCounter extends ClassLoader {
   private static final Set<String> PACKAGES =
-      Set.of(Ledger.class.getPackageName(), Transition.class.getPackageName());
+      Set.of(Ledger.class.getPackageName(), Transition.class.getPackageName(), StoredFact.class.getPackageName());
   private static final CallCounter LOADER = new CallCounter();
 
   private static long calls;
