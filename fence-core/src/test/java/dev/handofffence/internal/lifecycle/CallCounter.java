@@ -18,7 +18,10 @@ import net.bytebuddy.jar.asm.Type;
  */
 public final class CallCounter extends ClassLoader {
   private static final Set<String> PACKAGES =
-      Set.of(Ledger.class.getPackageName(), Transition.class.getPackageName(), StoredFact.class.getPackageName());
+      Set.of(
+          Ledger.class.getPackageName(),
+          Transition.class.getPackageName(),
+          StoredFact.class.getPackageName());
   private static final CallCounter LOADER = new CallCounter();
 
   private static long calls;
