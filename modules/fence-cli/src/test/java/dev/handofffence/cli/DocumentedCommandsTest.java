@@ -20,7 +20,7 @@ class DocumentedCommandsTest {
   private static final Path PAGES = Path.of("../../docs");
 
   /** Matches a command line. Group 1 is the arguments. */
-  private static final Pattern COMMAND = Pattern.compile("^fence ([^#\n]+)", Pattern.MULTILINE);
+  private static final Pattern COMMAND = Pattern.compile("^ *fence ([^#\n]+)", Pattern.MULTILINE);
 
   /** Matches one argument, either quoted (group 1) or unquoted (group 2). */
   private static final Pattern WORD = Pattern.compile("\"([^\"]*)\"|(\\S+)");
