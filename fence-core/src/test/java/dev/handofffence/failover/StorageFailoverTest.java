@@ -105,7 +105,9 @@ class StorageFailoverTest extends ReplicatedStore {
           UPDATE durable.failover SET detected_at = now() - interval '10 seconds';
           SELECT durable.conclude_failovers()
           """);
-      assertThat(merchant.operator.flow().resume(FlowTarget.all(), AUDIT)).as("was paused").isTrue();
+      assertThat(merchant.operator.flow().resume(FlowTarget.all(), AUDIT))
+          .as("was paused")
+          .isTrue();
       awaitIdle(standby);
     }
 

@@ -23,7 +23,9 @@ import java.util.stream.Stream;
  */
 final class Procedure {
 
-  /** Matches a command on its own lines, one in a numbered step, or a complete one in a sentence. */
+  /**
+   * Matches a command on its own lines, one in a numbered step, or a complete one in a sentence.
+   */
   private static final Pattern COMMAND =
       Pattern.compile(
           "(?m)^(fence|psql|pg_dump|pg_restore) .*(\\n {4}.*)*|(?<=^ {3})fence .*|(?<=`)fence [^`]* --reason [^`]*");
