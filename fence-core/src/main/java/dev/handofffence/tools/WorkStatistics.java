@@ -36,18 +36,10 @@ public interface WorkStatistics {
   List<ErrorGroup> errors();
 
   /**
-   * {@return for each contract name, the share of {@linkplain Bucket#errors errors} among its
-   * latest attempts, from 0 to 1} Whatever the period, these are the attempts of the five minutes
-   * up to the contract's last attempt. If that attempt is over an hour old, they are the attempts
-   * of its half-hour bucket. A contract without an attempt in the last 24 hours is absent.
+   * {@return for each contract name, how its latest attempts have ended, whatever the period} A
+   * contract without an attempt in the last 24 hours is absent.
    */
-  Map<String, Double> errorRates();
-
-  /**
-   * {@return for each contract name in {@link #errorRates}, when its last attempt ended} An attempt
-   * whose process has crashed is not counted.
-   */
-  Map<String, Instant> lastAttempts();
+  Map<String, LatestAttempts> latestAttempts();
 
   /**
    * {@return the jobs that a webhook, a reconciler or a settlement report has rejected or reversed
@@ -156,6 +148,37 @@ public interface WorkStatistics {
      * another reason, such as a cancellation.
      */
     long consecutive();
+  }
+
+  /**
+   * How the latest attempts of a contract have ended. An attempt whose process has crashed is not
+   * counted.
+   *
+   * <p>The rates cover the five minutes up to the last attempt. If that attempt is over an hour
+   * old, they cover its half-hour bucket. The times cover the last 24 hours.
+   *
+   * <p>Immutable, and compared by value.
+   */
+  @Provisional
+  interface LatestAttempts {
+
+    /** {@return the share of {@linkplain Bucket#errors errors}, from 0 to 1} */
+    double errorRate();
+
+    /** {@return the share of {@linkplain Bucket#declined declines} among the other attempts} */
+    double declineRate();
+
+    /** {@return when the last attempt ended} */
+    Instant lastAt();
+
+    /** {@return when an attempt last succeeded or was accepted} */
+    Optional<Instant> lastSuccessAt();
+
+    /** {@return when an attempt last ended with an error} */
+    Optional<Instant> lastErrorAt();
+
+    /** {@return when an attempt was last declined} */
+    Optional<Instant> lastDeclineAt();
   }
 
   /** The period that statistics cover. */

@@ -1,91 +1,109 @@
 package dev.handofffence.console;
 
+import static java.util.stream.Collectors.counting;
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toList;
+
 import dev.handofffence.operator.DisplayStatus;
-import dev.handofffence.tools.ErrorGroup;
-import dev.handofffence.tools.WorkStatistics;
-import dev.handofffence.tools.WorkStatistics.Bucket;
+import dev.handofffence.operator.WorkView;
+import dev.handofffence.tools.WorkStatistics.LatestAttempts;
 import dev.handofffence.tools.WorkStatistics.Period;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
+import java.util.Optional;
+import java.util.TreeMap;
 
 /**
- * The overview's count of the jobs that an attempt has failed in its period. A failed job needs no
- * attention, because a decline is routine, but nearly all jobs failing is a defect.
+ * The jobs that have failed in the overview's period. A failed job needs no attention, because a
+ * decline is routine, but nearly all jobs failing is a defect.
  */
 final class FailedJobs {
 
-  /** The condition of {@code FenceJobsFailing} in {@code prometheus-alerts.yml}. */
+  /** The thresholds of {@code FenceJobsFailing} in {@code prometheus-alerts.yml}. */
   private static final int MIN_FAILURES = 6;
 
   private static final double MAX_SHARE = 0.9;
-  private static final int RECENT_MINUTES = 30;
 
   private final PageContext context;
-  private final WorkStatistics statistics;
+  private final Urgency urgency;
   private final Period period;
-  private final String contract;
+  private final SearchCriteria criteria;
+  private final Matches failed;
 
   /** An empty contract name selects all contracts. */
-  FailedJobs(PageContext context, WorkStatistics statistics, Period period, String contract) {
+  FailedJobs(PageContext context, Urgency urgency, Period period, String contract) {
     this.context = context;
-    this.statistics = statistics;
+    this.urgency = urgency;
     this.period = period;
-    this.contract = contract;
+    this.criteria =
+        SearchCriteria.of(contract, DisplayStatus.FAILED, "")
+            .with(SearchCriteria.CONTRACT, contract)
+            .with(SearchCriteria.SINCE, Labels.lower(period));
+    this.failed = Matches.of(context, criteria.conditions(context));
   }
 
   Html tile() {
     return Html.of(
         "<li><a href=\"{}\"><b>{}</b> Failed, last {}</a></li>\n",
-        context.path(jobs(contract)),
-        Labels.count(statistics.total(Bucket::declined)),
+        context.path(criteria.url(context, "/work")),
+        failed.count(),
         Labels.lower(period));
   }
 
-  private String jobs(String name) {
-    return OverviewPage.jobs(name, DisplayStatus.FAILED) + "&since=" + Labels.lower(period);
-  }
-
-  /** Warns of each contract whose jobs nearly all fail, in the period or in the last half hour. */
+  /** Warns of each contract whose latest jobs have all, or nearly all, failed. */
   List<Html> warnings() {
     List<Html> warnings = new ArrayList<>();
-    for (String name : suspects()) {
-      WorkStatistics own = context.operator().tools().statistics(period, name);
-      long failed = own.total(Bucket::declined);
-      List<Bucket> buckets = own.buckets();
-      // The bucket in which the half hour begins counts in full.
-      int recent = period == Period.DAY ? 2 : RECENT_MINUTES + 1;
-      if (isNearlyAll(buckets)
-          || isNearlyAll(buckets.subList(buckets.size() - recent, buckets.size()))) {
-        warnings.add(
-            Html.of(
-                "<p class=\"notice caution\">Nearly all <b>{}</b> jobs fail: {} in the last {}. {}</p>\n",
-                name,
-                Labels.count(failed),
-                Labels.lower(period),
-                context.link(jobs(name), "Show failed jobs")));
-      }
-    }
+    failed.jobs().stream()
+        .collect(groupingBy(WorkView::contract, TreeMap::new, toList()))
+        .forEach((name, jobs) ->
+            urgency
+                .latest(name)
+                .flatMap(latest -> finding(name, jobs, latest))
+                .ifPresent(finding -> warnings.add(warning(name, jobs, finding))));
     return warnings;
   }
 
-  /** Returns the contracts that can have enough failures. The list of causes may be incomplete. */
-  private List<String> suspects() {
-    Map<String, Long> listed =
-        statistics.errors().stream()
-            .filter(ErrorGroup::isDeclined)
-            .collect(Collectors.toMap(ErrorGroup::contract, ErrorGroup::attempts, Long::sum));
-    long unlisted =
-        statistics.total(Bucket::declined)
-            - listed.values().stream().mapToLong(Long::longValue).sum();
-    return (contract.isEmpty() ? statistics.contracts() : List.of(contract))
-        .stream().filter(name -> listed.getOrDefault(name, 0L) + unlisted >= MIN_FAILURES).toList();
+  private Optional<Html> finding(String name, List<WorkView> jobs, LatestAttempts latest) {
+    // Workers report attempts with their heartbeat, so a success among newer jobs is not known yet.
+    Instant lastDecline = latest.lastDeclineAt().orElse(Instant.EPOCH);
+    List<WorkView> reported =
+        jobs.stream().filter(job -> job.changedAt().isBefore(lastDecline.plusSeconds(1))).toList();
+    Instant lastSuccess = latest.lastSuccessAt().orElse(Instant.EPOCH);
+    List<WorkView> streak =
+        reported.stream().filter(job -> job.changedAt().isAfter(lastSuccess)).toList();
+    if (streak.size() >= MIN_FAILURES && lastDecline.isAfter(lastSuccess)) {
+      return Optional.of(
+          Html.of("The latest <b>{}</b> jobs have all failed{}.", name, cause(streak)));
+    }
+    boolean isNearlyAll =
+        reported.size() >= MIN_FAILURES
+            && latest.declineRate() > MAX_SHARE
+            && lastSuccess.plus(Urgency.MAX_LAG).isAfter(lastDecline) // or the rate is of too few
+            && !urgency.hasStopped(latest.lastDeclineAt(), latest.lastSuccessAt());
+    return Optional.of(Html.of("Nearly all of the latest <b>{}</b> jobs have failed.", name))
+        .filter(_ -> isNearlyAll);
   }
 
-  private static boolean isNearlyAll(List<Bucket> buckets) {
-    long failed = buckets.stream().mapToLong(Bucket::declined).sum();
-    long others = buckets.stream().mapToLong(each -> each.succeeded() + each.accepted()).sum();
-    return failed >= MIN_FAILURES && failed > MAX_SHARE * (failed + others);
+  private static Optional<Html> cause(List<WorkView> jobs) {
+    return jobs.stream()
+        .flatMap(job -> job.code().stream())
+        .collect(groupingBy(code -> code, counting()))
+        .entrySet()
+        .stream()
+        .max(Map.Entry.comparingByValue())
+        .map(code -> Html.of(", most often with {}", Labels.code(code.getKey())));
+  }
+
+  private Html warning(String name, List<WorkView> jobs, Html finding) {
+    return Html.of(
+        "<p class=\"notice caution\">{} {}</p>\n",
+        finding,
+        context.link(
+            criteria.with(SearchCriteria.CONTRACT, name).url(context, "/work"),
+            new Matches(jobs, failed.isWhole()).count()
+                + " failed in the last "
+                + Labels.lower(period)));
   }
 }

@@ -82,6 +82,9 @@ final class JobSearch {
       add(Match.REFERENCE, () -> all.reference(text));
       if (context.readsPayloads()) {
         add(Match.LABEL, () -> searchable(all.labelValue(text)));
+        SearchCriteria.namedLabel(text)
+            .ifPresent(label ->
+                add(Match.LABEL, () -> searchable(all.label(label.getKey(), label.getValue()))));
       }
       add(Match.PREFIX, () -> all.keyPrefix(text));
       if (parts.isEmpty()) {
@@ -118,33 +121,45 @@ final class JobSearch {
     return missingKeys != null;
   }
 
+  /** Counts the matches, unless that would read the history or a job could be counted twice. */
+  Optional<Matches> all() {
+    WorkFilter filter = parts.getFirst().filter();
+    return parts.size() == 1 && !readsHistory(filter)
+        ? Optional.of(Matches.of(context, filter))
+        : Optional.empty();
+  }
+
   Page read(Position start, int limit) {
-    long end = System.nanoTime() + MAX_DURATION.toNanos();
+ long end = System.nanoTime() + MAX_DURATION.toNanos();
     // A job that matches in several ways is listed in its first part.
     Set<UUID> seen = new HashSet<>();
     parts.stream()
         .limit(start.part())
         .flatMap(part -> context.operator().list(part.filter(), MAX_LIMIT).stream())
         .forEach(job -> seen.add(job.workId()));
-
     List<WorkView> jobs = new ArrayList<>();
     Set<Match> matches = EnumSet.noneOf(Match.class);
     Position position = start;
     int size = limit;
-    while (position.part() < parts.size() && jobs.size() < size) {
+    while (position.part() < parts.size()) {
       Part part = parts.get(position.part());
       if (part.match() == Match.PREFIX && !jobs.isEmpty() && !matches.contains(Match.PREFIX)) {
         // An exact match is usually the wanted job, so half a page of longer keys is enough.
         size = Math.min(size, jobs.size() + limit / 2);
       }
-      int wanted = size - jobs.size();
+      // Only a job that does not fit shows that there is a next page.
+      int wanted = Math.min(size - jobs.size() + 1, MAX_LIMIT);
       SearchResult found =
           context.operator().search(part.filter(), wanted, position.before().orElse(null));
       for (WorkView job : found.jobs()) {
         if (seen.add(job.workId())) {
+          if (jobs.size() == size) {
+            return new Page(jobs, matches, Optional.of(position), Optional.empty());
+          }
           jobs.add(job);
           matches.add(part.match());
         }
+        position = new Position(position.part(), Optional.of(job.workId()));
       }
       position = new Position(position.part() + (found.next().isEmpty() ? 1 : 0), found.next());
       boolean hasGivenUp = found.next().isPresent() && found.jobs().size() < wanted;
@@ -155,11 +170,7 @@ final class JobSearch {
     if (jobs.isEmpty() && missingKeys != null) {
       throw missingKeys; // "No jobs match" would mislead
     }
-    return new Page(
-        jobs,
-        matches,
-        Optional.of(position).filter(next -> next.part() < parts.size()),
-        Optional.empty());
+    return new Page(jobs, matches, Optional.empty(), Optional.empty());
   }
 
   /**

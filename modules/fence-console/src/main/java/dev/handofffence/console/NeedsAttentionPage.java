@@ -58,6 +58,7 @@ final class NeedsAttentionPage {
         needingAttention(counts)
             .filter(count ->
                 !count.state().isTerminal() && count.status() != DisplayStatus.NEEDS_DECISION));
+    addMissingWorkers();
     addPausesAndHolds();
     addJobs(
         "Retrying",
@@ -208,6 +209,19 @@ final class NeedsAttentionPage {
         true,
         advice,
         Html.of("{}", groups.stream().map(new ConflictsPage(context)::beginning).toList()));
+  }
+
+  private void addMissingWorkers() {
+    List<String> unserved = urgency.unserved(context.operator().workers().list());
+    addSection(
+        "Job types without a worker",
+        unserved.size(),
+        true,
+        Html.of(
+            "No active worker runs {}. {}.",
+            String.join(", ", unserved),
+            context.link("/workers", "Show workers")),
+        Html.EMPTY);
   }
 
   private void addPausesAndHolds() {

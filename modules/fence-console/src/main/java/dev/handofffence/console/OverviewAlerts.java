@@ -4,14 +4,21 @@ import dev.handofffence.Problem;
 import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.FailoverView;
-import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.FlowTarget;
+import dev.handofffence.operator.PauseView;
+import dev.handofffence.operator.ProviderView;
+import dev.handofffence.operator.ScheduleView;
+import dev.handofffence.operator.WorkerView;
 import dev.handofffence.operator.WorkerView.State;
 import dev.handofffence.tools.ConflictGroups;
 import dev.handofffence.tools.WorkCount;
 import dev.handofffence.tools.WorkStatistics;
+import dev.handofffence.tools.WorkStatistics.LateRejections;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * Builds the top of the overview page: the jobs that need a person, then what is {@linkplain
@@ -24,6 +31,11 @@ final class OverviewAlerts {
    * Problems page lists all of them.
    */
   private static final int MAX_SHOWN = 4;
+
+  /** The thresholds of {@code FenceJobsRejectedLater} in {@code prometheus-alerts.yml}. */
+  private static final int MIN_CONSECUTIVE_REJECTIONS = 10;
+
+  private static final double MAX_CONSECUTIVE_SHARE = 0.9;
 
   private final PageContext context;
   private final Urgency urgency;
@@ -42,17 +54,22 @@ final class OverviewAlerts {
     this.hasUnrecordedFailover = context.operator().failovers().pending().isPresent();
   }
 
-  /** Renders the alerts. The warnings of failed jobs are not urgent, but rule out the all-clear. */
+  /** Renders the alerts. Warnings and notes are not urgent, but rule out the all-clear. */
   Html render(List<Html> failures) {
     addJobsThatNeedAttention();
     addFailovers();
-    addStoreProblems();
+    addConflicts();
+    addMissingWorkers();
     addOutages();
     addOverdueJobs();
     addFailingCalls();
+    addLateRejections();
+    addLongAttempts();
+    addSchedules();
     addPauses();
-    return Html.of(
-        "{}{}{}", urgent.isEmpty() && failures.isEmpty() ? allClear() : urgent, failures, notes);
+    return urgent.isEmpty() && failures.isEmpty() && notes.isEmpty()
+        ? allClear()
+        : Html.of("{}{}{}", urgent, failures, notes);
   }
 
   private Html allClear() {
@@ -71,7 +88,7 @@ final class OverviewAlerts {
     if (groups.isEmpty()) {
       return;
     }
-    long hidden = groups.stream().skip(MAX_SHOWN).mapToLong(WorkCount::count).sum();
+
     // A search by status is faster than one by attention, so link to it if it finds all these jobs.
     String path =
         groups.stream().allMatch(group -> group.status() == DisplayStatus.NEEDS_DECISION)
@@ -83,10 +100,9 @@ final class OverviewAlerts {
             Labels.count(Urgency.jobs(groups), "job needs", "jobs need"),
             context.link(path, "Review jobs"),
             groups.stream().limit(MAX_SHOWN).map(this::group).toList(),
-            hidden == 0
+            groups.size() <= MAX_SHOWN
                 ? Html.EMPTY
-                : Html.of(
-                    "<li>{}</li>", context.link("/attention", Labels.count(hidden) + " more"))));
+                : Html.of("<li>{}</li>", context.link("/attention", "Show the other groups"))));
   }
 
   private Html group(WorkCount group) {
@@ -126,26 +142,33 @@ final class OverviewAlerts {
     }
   }
 
-  private void addStoreProblems() {
-    WorkOperator operator = context.operator();
+  private void addConflicts() {
     long conflicts =
-        operator.tools().conflictGroups().list().stream()
+        context.operator().tools().conflictGroups().list().stream()
             .mapToLong(ConflictGroups.Group::count)
             .sum();
     if (conflicts > 0) {
       addUrgent(
-          "A provider reported an outcome that contradicts a job's record",
+          "A provider's records and the jobs disagree",
           Labels.count(conflicts, "conflict is", "conflicts are")
+              + (contract.isEmpty() ? "" : ", in all job types together,")
               + " open. Compare the jobs with the provider's records.",
           context.link("/attention", "Review conflicts"));
     }
+  }
+
+  private void addMissingWorkers() {
+    List<WorkerView> workers = context.operator().workers().list();
+    List<String> unserved = urgency.unserved(workers);
     // After a restore, the application must stay down.
-    if (statistics.backlog() > 0
-        && !hasUnrecordedFailover
-        && operator.workers().list().stream().noneMatch(each -> each.state() == State.RUNNING)) {
+    if (!unserved.isEmpty() && !hasUnrecordedFailover) {
       addUrgent(
-          "Jobs are waiting, but no worker is active",
-          "Check that the application is up, and that its workers are not drained.",
+          workers.stream().anyMatch(each -> each.state() == State.RUNNING)
+              ? "Jobs are waiting, but no active worker runs their type"
+              : "Jobs are waiting, but no worker is active",
+          Html.of(
+              "This concerns <b>{}</b>. Check that the application is up, and that its workers are not drained.",
+              String.join(", ", unserved)),
           context.link("/workers", "Show workers"));
     }
   }
@@ -160,7 +183,7 @@ final class OverviewAlerts {
     failing.stream().limit(MAX_SHOWN).forEach(this::addOutage);
     if (failing.size() > MAX_SHOWN) {
       addUrgent(
-          "Further job types keep failing",
+          "Further job types are failing or held back",
           String.join(", ", failing.subList(MAX_SHOWN, failing.size())),
           context.link("/attention", "Show problems"));
     }
@@ -169,30 +192,28 @@ final class OverviewAlerts {
   private void addOutage(String name) {
     List<WorkCount> groups = urgency.recovering(name);
     List<Html> sentences = new ArrayList<>();
-    Html link = context.link("/providers", "Show providers");
-    if (!groups.isEmpty()) {
-      WorkCount largest = groups.get(0);
-      sentences.add(
-          Html.of(
-              "{} been failing for up to {}, most often with {}. ",
-              Labels.count(Urgency.jobs(groups), "job has", "jobs have"),
-              Labels.duration(Urgency.failingFor(groups)),
-              largest.code().map(Labels::code)));
-      link = context.link(OverviewPage.jobs(name, largest.status()), "Show jobs");
-    }
-    long queued =
-        Urgency.jobs(
-            statistics.unfinished().stream()
-                .filter(count ->
-                    count.contract().equals(name) && count.status() == DisplayStatus.QUEUED)
-                .toList());
-    if (queued > 0) {
-      sentences.add(
-          Html.of(
-              "{} waiting to start. ",
-              context.link(
-                  OverviewPage.jobs(name, DisplayStatus.QUEUED),
-                  Labels.count(queued, "further job is", "further jobs are"))));
+    groups.stream()
+        .collect(Collectors.toMap(group -> group.code().orElseThrow(), WorkCount::count, Long::sum))
+        .entrySet()
+        .stream()
+        .max(Map.Entry.comparingByValue())
+        .ifPresent(code ->
+            sentences.add(
+                Html.of(
+                    "Jobs have been failing for up to {}, most often with {}. ",
+                    Labels.duration(Urgency.failingFor(groups)),
+                    Labels.code(code.getKey()))));
+    for (DisplayStatus status :
+        List.of(DisplayStatus.RETRYING, DisplayStatus.CHECKING, DisplayStatus.QUEUED)) {
+      long jobs = urgency.count(name, status);
+      if (jobs > 0) {
+        sentences.add(
+            Html.of(
+                "{}. ",
+                context.link(
+                    OverviewPage.jobs(name, status),
+                    Labels.count(jobs, "job is ", "jobs are ") + Labels.lower(status))));
+      }
     }
     sentences.add(
         urgency
@@ -202,7 +223,16 @@ final class OverviewAlerts {
                     "Check the provider <b>{}</b>, whose circuit breaker holds jobs back until a probe succeeds.",
                     provider.name()))
             .orElse(Html.of("Check the provider and your last release.")));
-    addUrgent("Attempts of " + name + " keep failing", sentences, link);
+    addUrgent(outageTitle(name), sentences, context.link("/providers", "Show providers"));
+  }
+
+  private String outageTitle(String name) {
+    if (urgency.hasRecentError(name)) {
+      return "Attempts of " + name + " keep failing";
+    }
+    return urgency.hasOutage(name)
+        ? "The last attempts of " + name + " failed, and their jobs still wait"
+        : "A circuit breaker is open for " + name;
   }
 
   /**
@@ -225,34 +255,97 @@ final class OverviewAlerts {
 
   private void addFailingCalls() {
     List<FailingCall.Count> calls = statistics.failingCalls();
+    Html link =
+        context.link(
+            context.url("/calls", Map.of(SearchCriteria.CONTRACT, contract)),
+            Labels.count(
+                calls.stream().mapToLong(FailingCall.Count::count).sum(),
+                "failing call",
+                "failing calls"));
     // A failing call is urgent if it is a completion callback. All others are lookups.
-    long callbacks =
-        calls.stream().filter(Urgency::isUrgent).mapToLong(FailingCall.Count::count).sum();
-    long lookups = calls.stream().mapToLong(FailingCall.Count::count).sum() - callbacks;
-    if (callbacks > 0) {
+    if (calls.stream().anyMatch(Urgency::isUrgent)) {
       addUrgent(
-          "Completion callbacks are failing",
-          "Your application has not recorded the outcome of "
-              + Labels.count(callbacks, "job", "jobs")
-              + ". Read the exception and fix its cause.",
-          context.link("/calls", "Show callbacks"));
+          calls.stream().allMatch(Urgency::isUrgent)
+              ? "Completion callbacks are failing"
+              : "Completion callbacks and lookups are failing",
+          "Your application has not recorded the outcome of a job whose callback fails. Read the exception and fix its cause.",
+          link);
+    } else if (!calls.isEmpty()) {
+      addNote("Lookups have failed, and will be repeated", link);
     }
-    if (lookups > 0) {
-      addNote(
-          "The last lookup of "
-              + Labels.count(lookups, "job", "jobs")
-              + " has failed, and will be repeated",
-          context.link("/calls", "Show lookups"));
+  }
+
+  private void addLateRejections() {
+    for (LateRejections late : statistics.lateRejections()) {
+      if (late.consecutive() >= MIN_CONSECUTIVE_REJECTIONS
+          && late.consecutive() > MAX_CONSECUTIVE_SHARE * late.jobs()) {
+        addNote(
+            Html.of(
+                "The provider has rejected or reversed a whole series of <b>{}</b> jobs that it had accepted, most often with {}",
+                late.contract(),
+                Labels.code(late.code())),
+            context.link(OverviewPage.rejected(late), "Show jobs with that code"));
+      }
+    }
+  }
+
+  private void addLongAttempts() {
+    statistics.unfinished().stream()
+        .filter(count ->
+            count.status() == DisplayStatus.RUNNING && count.age().compareTo(Urgency.MAX_LAG) > 0)
+        .max(Comparator.comparing(WorkCount::age))
+        .ifPresent(oldest ->
+            addNote(
+                Html.of(
+                    "An attempt of <b>{}</b> began {} ago, and has not ended",
+                    oldest.contract(),
+                    Labels.duration(oldest.age())),
+                context.link(
+                    OverviewPage.jobs(oldest.contract(), DisplayStatus.RUNNING),
+                    "Show running jobs")));
+  }
+
+  private void addSchedules() {
+    List<ScheduleView.Count> counts = context.operator().schedules().counts();
+    for (ScheduleView.Status status :
+        List.of(ScheduleView.Status.FAILING, ScheduleView.Status.OVERDUE)) {
+      if (counts.stream()
+          .anyMatch(count ->
+              count.status() == status
+                  && (contract.isEmpty() || contract.equals(count.contract())))) {
+        addNote(
+            "Jobs are not being enqueued, because a schedule is " + Labels.lower(status),
+            context.link(SchedulesPage.PATH + "?status=" + Labels.lower(status), "Show schedules"));
+      }
     }
   }
 
   private void addPauses() {
-    int pauses = context.operator().flow().pauses().size();
-    if (pauses > 0) {
+    List<String> paused =
+        context.operator().flow().pauses().stream()
+            .map(PauseView::target)
+            .filter(this::concernsContract)
+            .map(ProvidersPage::name)
+            .toList();
+    if (!paused.isEmpty()) {
       addNote(
-          Labels.count(pauses, "pause is", "pauses are") + " in effect",
+          "Paused: "
+              + String.join(", ", paused.subList(0, Math.min(paused.size(), MAX_SHOWN)))
+              + (paused.size() > MAX_SHOWN ? ", and more" : ""),
           context.link("/providers", "Show pauses"));
     }
+  }
+
+  private boolean concernsContract(FlowTarget target) {
+    String provider =
+        urgency.providers().stream()
+            .filter(each -> each.contracts().contains(contract))
+            .map(ProviderView::name)
+            .findAny()
+            .orElse(contract);
+    return contract.isEmpty()
+        || (target.contract().orElse(contract).equals(contract)
+            && target.provider().orElse(provider).equals(provider));
   }
 
   private void addUrgent(String title, Object advice, Html link) {
@@ -264,7 +357,7 @@ final class OverviewAlerts {
             link));
   }
 
-  private void addNote(String text, Html link) {
+  private void addNote(Object text, Html link) {
     notes.add(Html.of("<p class=\"notice caution\">{}. {}</p>\n", text, link));
   }
 }

@@ -8,6 +8,7 @@ import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.tools.WorkContent;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +32,13 @@ record PageContext(
 
   /** The parameter that holds the sealed fields of a URL, and the purpose of its seal. */
   static final String SEALED = "s";
+
+  /** The sealed field of a URL that only users who may read payloads can open. */
+  static final String NEEDS_PAYLOADS = "payloads";
+
+  /** The fields in which such a user can search for the value of a label. */
+  private static final Set<String> LABEL_FIELDS =
+      Set.of(SearchCriteria.KEY, SearchCriteria.LABEL, SchedulesPage.SEARCH);
 
   /** The fields that cannot hold personal data. All others are sealed in a URL. */
   private static final Set<String> PLAIN_FIELDS =
@@ -135,6 +143,9 @@ record PageContext(
         (PLAIN_FIELDS.contains(name) ? plain : personal).put(name, value);
       }
     });
+    if (readsPayloads() && !Collections.disjoint(personal.keySet(), LABEL_FIELDS)) {
+      personal.put(NEEDS_PAYLOADS, "yes");
+    }
     if (!personal.isEmpty()) {
       plain.put(SEALED, seals.seal(SEALED, personal));
     }

@@ -16,6 +16,8 @@ record SchedulesPage(PageContext context) {
   /** The path to which a search is posted. */
   static final String FORM = "/schedule-search";
 
+  static final String SEARCH = "search";
+
   private static final int MAX_ROWS = 100;
 
   /** Returns the fields that say which schedules are shown. */

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 
@@ -78,7 +79,13 @@ final class SearchPage {
         page.matches().contains(JobSearch.Match.ID)
             || page.matches().contains(JobSearch.Match.KEY)
             || !criteria.get(SearchCriteria.ID).isEmpty();
-    if (status == 200 && isWhole && page.jobs().size() == 1 && namesJobs && !search.lacksKeys()) {
+    boolean hidesMatches = hidesMatches(page);
+    if (status == 200
+        && isWhole
+        && page.jobs().size() == 1
+        && namesJobs
+        && !search.lacksKeys()
+        && !hidesMatches) {
       // A search by key or ID has found nothing else, so open that job's page.
       String job = WorkPage.PATH + page.jobs().get(0).workId();
       return ConsoleResponse.redirect(
@@ -94,12 +101,33 @@ final class SearchPage {
             message,
             form(),
             states(),
+            hidesMatches ? hiddenMatches() : Html.EMPTY,
             new LookupForm(context).render(filter, page.jobs()),
             filter.changedSince().map(time -> reversalsNote()),
             notes(search, page).stream().map(note -> Html.of("<p>{}</p>", note)).toList(),
-            results(page, isWhole, !namesJobs && page.matches().size() == 1),
+            results(search, page, isWhole, !namesJobs && page.matches().size() == 1),
             page.next().map(next -> continuation(next, page)));
     return context.page(status, "/work", TITLE, Html.of("{}", content));
+  }
+
+  /** Whether the text may match jobs that the filters keep off this page. */
+  private boolean hidesMatches(JobSearch.Page page) {
+    SearchCriteria texts = criteria.texts();
+    if (texts.isEmpty() || texts.equals(criteria)) {
+      return false;
+    }
+    JobSearch.Page all = new JobSearch(context, texts).read(JobSearch.Position.START, limit);
+    List<UUID> shown = page.jobs().stream().map(WorkView::workId).toList();
+    return all.next().isPresent()
+        || !all.jobs().stream().map(WorkView::workId).allMatch(shown::contains);
+  }
+
+  private Html hiddenMatches() {
+    return Layout.messageBox(
+        "caution",
+        Html.of(
+            "Only jobs that pass the filters are shown, and others may match your search. {}",
+            context.link(criteria.texts().url(context, "/work"), "Search all jobs")));
   }
 
   /** Explains the conditions that the form does not show. */
@@ -123,6 +151,8 @@ final class SearchPage {
     }
     if (search.lacksKeys()) {
       notes.add("Labels were not searched, because the console lacks the encryption keys.");
+    } else if (!context.readsPayloads() && !criteria.get(SearchCriteria.KEY).isEmpty()) {
+      notes.add("Labels were not searched, because you may not read payloads.");
     }
     return notes;
   }
@@ -155,12 +185,13 @@ final class SearchPage {
         """
         <form class="search" method="post" action="{}" role="search">{}
         <label class="wide">Search<input type="search" name="q" value="{}" placeholder="{}"></label>
-        {}<label>Reference<input name="ref" value="{}"></label>
+        <div class="filters">{}<label>Reference<input name="ref" value="{}"></label>
         {}<label>Job type<input name="contract" value="{}"></label>
         <input type="hidden" name="state" value="{}"><input type="hidden" name="attention" value="{}">
+        <input type="hidden" name="uncoded" value="{}">
         <label>Code or reason<input name="code" value="{}"></label>
         <label>Effect<select name="effect">{}</select></label>
-        <label>Changed<select name="since">{}</select></label>
+        <label>Changed<select name="since">{}</select></label></div>
         <button>Find</button>
         </form>
         """,
@@ -182,6 +213,7 @@ final class SearchPage {
         criteria.get(SearchCriteria.CONTRACT),
         criteria.get(SearchCriteria.STATE),
         criteria.get(SearchCriteria.ATTENTION),
+        criteria.get(SearchCriteria.UNCODED),
         criteria.get(SearchCriteria.CODE),
         effects(),
         periods());
@@ -233,7 +265,8 @@ final class SearchPage {
         .toList();
   }
 
-  private Html results(JobSearch.Page page, boolean isWhole, boolean offersAllMatches) {
+  private Html results(
+      JobSearch search, JobSearch.Page page, boolean isWhole, boolean offersAllMatches) {
     List<WorkView> matches = page.jobs();
     if (matches.isEmpty()) {
       return Layout.messageBox(
@@ -246,7 +279,9 @@ final class SearchPage {
     }
     boolean canOperate = context.canOperate();
     return Html.of(
-        "<p>{}{}</p>{}{}{}",
+        "<p>{}{}{}</p>{}{}{}",
+        (isWhole ? Optional.<Matches>empty() : search.all())
+            .map(all -> all.count() + " jobs match. "),
         matchSummary(matches.size(), isWhole),
         canOperate ? Html.of(". <a href=\"#actions\">Go to bulk actions</a>") : ".",
         new JobsTable(context, matches, showsScopes).render(),
@@ -255,14 +290,13 @@ final class SearchPage {
   }
 
   private String noMatch() {
-    boolean hasText =
-        !context
-            .fields(SearchCriteria.KEY, SearchCriteria.LABEL, SearchCriteria.REFERENCE)
-            .isEmpty();
-    boolean skippedLabels = !context.readsPayloads() && !criteria.get(SearchCriteria.KEY).isEmpty();
-    return "No jobs match."
-        + (hasText ? " Uppercase and lowercase letters must match exactly." : "")
-        + (skippedLabels ? " Labels were not searched, because you may not read payloads." : "");
+    if (criteria.texts().isEmpty()) {
+      return "No jobs match.";
+    }
+    return (criteria.texts().equals(criteria)
+            ? "No jobs match."
+            : "No jobs match with these filters.")
+        + Labels.CASE_MATTERS;
   }
 
   private Html matchSummary(int matches, boolean isWhole) {

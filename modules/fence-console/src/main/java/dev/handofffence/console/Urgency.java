@@ -6,8 +6,10 @@ import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.ProviderView;
+import dev.handofffence.operator.WorkerView;
 import dev.handofffence.tools.WorkCount;
 import dev.handofffence.tools.WorkStatistics;
+import dev.handofffence.tools.WorkStatistics.LatestAttempts;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -16,7 +18,8 @@ import java.util.Optional;
 /**
  * Decides which problems the console shows in red, apart from the jobs that need attention. These
  * are the conditions under which the shipped {@code prometheus-alerts.yml} pages an operator,
- * without its waiting times. Change both files together.
+ * without its waiting times. Change both files together. An alert here also ends as soon as later
+ * attempts show that its cause is gone.
  */
 record Urgency(WorkStatistics statistics, List<ProviderView> providers) {
 
@@ -30,6 +33,9 @@ record Urgency(WorkStatistics statistics, List<ProviderView> providers) {
    */
   private static final Duration MAX_SILENCE = Duration.ofMinutes(7);
 
+  /** How long a kind of failure must have been absent, so that one good attempt ends no alert. */
+  private static final Duration QUIET = Duration.ofMinutes(1);
+
   static Urgency of(PageContext context) {
     return new Urgency(
         context.operator().tools().statistics(WorkStatistics.Period.HOUR),
@@ -41,10 +47,64 @@ record Urgency(WorkStatistics statistics, List<ProviderView> providers) {
    * #recovering recovering} jobs, so they count only if the error rate is high or unknown.
    */
   boolean isFailing(String contract) {
-    return openCircuit(contract).isPresent()
-        || (jobs(recovering(contract)) > MAX_RECOVERING_JOBS
-            && statistics.errorRates().getOrDefault(contract, 1.0) >= OUTAGE_ERROR_RATE)
-        || isCrashing(contract);
+    return openCircuit(contract).isPresent() || hasOutage(contract);
+  }
+
+  /** Whether the contract's own attempts fail. An open circuit also holds back its neighbors. */
+  boolean hasOutage(String contract) {
+    boolean isExcused =
+        latest(contract)
+            .filter(latest ->
+                latest.errorRate() < OUTAGE_ERROR_RATE
+                    || hasStopped(latest.lastErrorAt(), Optional.of(latest.lastAt())))
+            .isPresent();
+    return (jobs(recovering(contract)) > MAX_RECOVERING_JOBS && !isExcused) || isCrashing(contract);
+  }
+
+  /** Whether an attempt has ended with an error in the last minutes, and none has disproved it. */
+  boolean hasRecentError(String contract) {
+    return latest(contract)
+        .filter(latest -> !hasStopped(latest.lastErrorAt(), Optional.of(latest.lastAt())))
+        .flatMap(LatestAttempts::lastErrorAt)
+        .filter(time -> time.plus(MAX_SILENCE).isAfter(statistics.readAt()))
+        .isPresent();
+  }
+
+  /** Whether a better attempt has followed the last failure, which is not a recent one. */
+  boolean hasStopped(Optional<Instant> lastFailure, Optional<Instant> lastBetter) {
+    Instant failure = lastFailure.orElse(Instant.EPOCH);
+    return lastBetter.filter(failure::isBefore).isPresent()
+        && failure.plus(QUIET).isBefore(statistics.readAt());
+  }
+
+  Optional<LatestAttempts> latest(String contract) {
+    return Optional.ofNullable(statistics.latestAttempts().get(contract));
+  }
+
+  /** Returns the contracts that have due or running jobs, but no worker for them. */
+  List<String> unserved(List<WorkerView> workers) {
+    return statistics.unfinished().stream()
+        .filter(count -> count.status().isInBacklog() || count.status() == DisplayStatus.RUNNING)
+        .filter(count -> workers.stream().noneMatch(worker -> serves(worker, count)))
+        .map(WorkCount::contract)
+        .distinct()
+        .toList();
+  }
+
+  /** A draining worker still finishes its running jobs. */
+  private static boolean serves(WorkerView worker, WorkCount jobs) {
+    return worker.contracts().contains(jobs.contract())
+        && (jobs.status() == DisplayStatus.RUNNING
+            ? worker.state().isLive()
+            : worker.state() == WorkerView.State.RUNNING);
+  }
+
+  /** Counts the unfinished jobs of a contract that have a status. */
+  long count(String contract, DisplayStatus status) {
+    return jobs(
+        statistics.unfinished().stream()
+            .filter(count -> count.contract().equals(contract) && count.status() == status)
+            .toList());
   }
 
   /**
@@ -56,7 +116,7 @@ record Urgency(WorkStatistics statistics, List<ProviderView> providers) {
         recovering(contract).stream()
             .filter(count -> count.code().orElseThrow().startsWith("lease_expired"))
             .toList();
-    Instant lastAttempt = statistics.lastAttempts().getOrDefault(contract, Instant.EPOCH);
+    Instant lastAttempt = latest(contract).map(LatestAttempts::lastAt).orElse(Instant.EPOCH);
     return jobs(lostLeases) > MAX_RECOVERING_JOBS
         && lastAttempt.plus(MAX_SILENCE).isBefore(statistics.readAt());
   }

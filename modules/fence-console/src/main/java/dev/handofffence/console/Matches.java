@@ -1,0 +1,26 @@
+package dev.handofffence.console;
+
+import dev.handofffence.operator.SearchResult;
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkView;
+import java.util.List;
+
+/**
+ * The jobs of a list, read in order to count them. The work is bounded, so there may be more.
+ *
+ * @param isWhole whether these are all of them
+ */
+record Matches(List<WorkView> jobs, boolean isWhole) {
+
+  private static final int LIMIT = 1_000;
+
+  static Matches of(PageContext context, WorkFilter filter) {
+    SearchResult found = context.operator().search(filter, LIMIT, null);
+    return new Matches(found.jobs(), found.next().isEmpty());
+  }
+
+  /** Formats the number of jobs, followed by a plus sign if there may be more. */
+  String count() {
+    return Labels.count(jobs.size()) + (isWhole ? "" : "+");
+  }
+}
