@@ -130,7 +130,7 @@ final class JobSearch {
   }
 
   Page read(Position start, int limit) {
- long end = System.nanoTime() + MAX_DURATION.toNanos();
+    long end = System.nanoTime() + MAX_DURATION.toNanos();
     // A job that matches in several ways is listed in its first part.
     Set<UUID> seen = new HashSet<>();
     parts.stream()

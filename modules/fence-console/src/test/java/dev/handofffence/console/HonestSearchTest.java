@@ -23,7 +23,14 @@ class HonestSearchTest {
   @AutoClose private final ConsoleFixture console = new ConsoleFixture();
 
   @ParameterizedTest
-  @CsvSource({"state, failed", "state, needs_decision", "effect, no", "code, card_declined", "attention, yes", "contract, other"})
+  @CsvSource({
+    "state, failed",
+    "state, needs_decision",
+    "effect, no",
+    "code, card_declined",
+    "attention, yes",
+    "contract, other"
+  })
   void filterThatHidesAMatch_isPointedOut(String filter, String value) {
     console.failedJob("order-4711");
     console.run("order-4711-again", "", Outcome.applied("ok"));
@@ -31,7 +38,13 @@ class HonestSearchTest {
     String page = search("olga", Map.of("q", "order-4711", filter, value)).body();
 
     assertThat(page).contains("Only jobs that pass the filters").doesNotContain("order-4711-again");
-    String all = Pattern.compile(BASE + "([^\"]*)\">Search all jobs").matcher(page).results().findAny().orElseThrow().group(1);
+    String all =
+        Pattern.compile(BASE + "([^\"]*)\">Search all jobs")
+            .matcher(page)
+            .results()
+            .findAny()
+            .orElseThrow()
+            .group(1);
     assertThat(console.get("olga", all).body()).contains("2 jobs match", "order-4711-again");
   }
 
@@ -39,7 +52,8 @@ class HonestSearchTest {
   void filterThatHidesNothing_opensTheJob() {
     var job = console.failedJob("order-4711");
 
-    assertThat(search("olga", Map.of("q", "order-4711", "state", "failed")).uri().getPath()).endsWith(job.toString());
+    assertThat(search("olga", Map.of("q", "order-4711", "state", "failed")).uri().getPath())
+        .endsWith(job.toString());
   }
 
   @Test
@@ -47,13 +61,21 @@ class HonestSearchTest {
     console.queue().enqueueAndCommit(CHARGE.request("order-1", "").label("customer", ALICE));
     console.queue().enqueueAndCommit(CHARGE.request("order-2", "").label("seller", ALICE));
 
-    assertThat(search("olga", Map.of("q", "customer=" + ALICE)).body()).contains("order-1").doesNotContain("order-2");
+    assertThat(search("olga", Map.of("q", "customer=" + ALICE)).body())
+        .contains("order-1")
+        .doesNotContain("order-2");
   }
 
   @ParameterizedTest
   @CsvSource({"/search, q", "/search, label", "/schedule-search, search"})
   void linkOfASearch_revealsNothingToAViewer(String form, String field) {
-    String link = console.post("olga", form, Map.of(field, ALICE)).headers().firstValue("Location").orElseThrow().substring(BASE.length());
+    String link =
+        console
+            .post("olga", form, Map.of(field, ALICE))
+            .headers()
+            .firstValue("Location")
+            .orElseThrow()
+            .substring(BASE.length());
 
     assertThat(console.get("olga", link).body()).contains(ALICE);
     assertThat(console.get("vera", link).statusCode()).isEqualTo(403);
@@ -85,7 +107,8 @@ class HonestSearchTest {
     var desktop = page.viewportSize();
     try {
       page.setViewportSize(375, 667);
-      page.screenshot(new Page.ScreenshotOptions().setPath(PageChecks.SCREENSHOTS.resolve("phone.png")));
+      page.screenshot(
+          new Page.ScreenshotOptions().setPath(PageChecks.SCREENSHOTS.resolve("phone.png")));
       var row = page.locator("tbody tr").first().boundingBox();
       assertThat(row.y + row.height).isLessThan(667);
     } finally {

@@ -27,15 +27,21 @@ import org.junit.jupiter.api.Test;
 class LinkedNumbersTest {
 
   private static final Pattern NUMBERED_LINK =
-      Pattern.compile("<a [^>]*href=\"" + ConsoleFixture.BASE + "([^\"]*)\"[^>]*>(?:<b>)?([\\d,]+)[^-\\d].*?a>");
+      Pattern.compile(
+          "<a [^>]*href=\""
+              + ConsoleFixture.BASE
+              + "([^\"]*)\"[^>]*>(?:<b>)?([\\d,]+)[^-\\d].*?a>");
   private static final Pattern LEAD =
-      Pattern.compile("<h2>(\\d+) jobs? needs? attention</h2><a href=\"" + ConsoleFixture.BASE + "([^\"]*)\"");
+      Pattern.compile(
+          "<h2>(\\d+) jobs? needs? attention</h2><a href=\"" + ConsoleFixture.BASE + "([^\"]*)\"");
   private static final Pattern ROW = Pattern.compile("<th scope=\"row\">");
   private static final Pattern NEXT =
       Pattern.compile("href=\"" + ConsoleFixture.BASE + "([^\"]*)\">Next page");
 
-  private static final WorkContract<String, String> PAYOUT = contract("payout", ProviderSafety.RECONCILE_BEFORE_RETRY);
-  private static final WorkContract<String, String> MAIL = contract("mail", ProviderSafety.MANUAL_RESOLUTION);
+  private static final WorkContract<String, String> PAYOUT =
+      contract("payout", ProviderSafety.RECONCILE_BEFORE_RETRY);
+  private static final WorkContract<String, String> MAIL =
+      contract("mail", ProviderSafety.MANUAL_RESOLUTION);
   private static final AuditInfo AUDIT = AuditInfo.reason("test");
 
   @AutoClose private final ConsoleFixture console = new ConsoleFixture();
@@ -50,7 +56,15 @@ class LinkedNumbersTest {
 
     Map<String, Integer> sizes = new HashMap<>();
     TreeSet<String> checked = new TreeSet<>();
-    for (String page : List.of("/", "/?period=day", "/?contract=payout", "/?contract=mail", "/attention", "/contracts", "/providers")) {
+    for (String page :
+        List.of(
+            "/",
+            "/?period=day",
+            "/?contract=payout",
+            "/?contract=mail",
+            "/attention",
+            "/contracts",
+            "/providers")) {
       String html = console.html(page);
       for (MatchResult link : NUMBERED_LINK.matcher(html).results().toList()) {
         assertThat(sizes.computeIfAbsent(link.group(1), this::size))
@@ -58,11 +72,22 @@ class LinkedNumbersTest {
             .isEqualTo(Integer.parseInt(link.group(2).replace(",", "")));
         checked.add(link.group().replaceAll("<[^>]*>", ""));
       }
-      LEAD.matcher(html).results().forEach(lead ->
-          assertThat(size(lead.group(2))).as(lead.group()).isEqualTo(Integer.parseInt(lead.group(1))));
+      LEAD.matcher(html)
+          .results()
+          .forEach(lead ->
+              assertThat(size(lead.group(2)))
+                  .as(lead.group())
+                  .isEqualTo(Integer.parseInt(lead.group(1))));
     }
     assertThat(checked)
-        .contains("7 Failed, last hour", "9 Failed, last day", "30 Queued", "3 jobs are retrying", "4 jobs are checking", "2 failing calls", "1 failing call");
+        .contains(
+            "7 Failed, last hour",
+            "9 Failed, last day",
+            "30 Queued",
+            "3 jobs are retrying",
+            "4 jobs are checking",
+            "2 failing calls",
+            "1 failing call");
   }
 
   @Test
@@ -73,9 +98,12 @@ class LinkedNumbersTest {
     }
 
     String first = console.html("/work?state=queued");
-    String second = console.html(NEXT.matcher(first).results().findAny().orElseThrow().group(1).replace("&amp;", "&"));
+    String second =
+        console.html(
+            NEXT.matcher(first).results().findAny().orElseThrow().group(1).replace("&amp;", "&"));
 
-    assertThat(List.of(first, second)).allSatisfy(page -> assertThat(page).contains("50 jobs match"));
+    assertThat(List.of(first, second))
+        .allSatisfy(page -> assertThat(page).contains("50 jobs match"));
     assertThat(ROW.matcher(second).results()).hasSize(25);
     assertThat(second).doesNotContain("Next page");
   }
@@ -103,10 +131,16 @@ class LinkedNumbersTest {
         .register(
             WorkDefinition.of(PAYOUT)
                 .alwaysAuthorized()
-                .send(job -> job.key().compareTo("payout-3") < 0 ? WorkExit.retryBeforeEffect("http_503") : WorkExit.ambiguous("timeout"))
-                .reconcile(LookupDelay.atMost(Duration.ofHours(1)), (job, cancellation) -> Outcome.applied("ok")))
+                .send(job ->
+                    job.key().compareTo("payout-3") < 0
+                        ? WorkExit.retryBeforeEffect("http_503")
+                        : WorkExit.ambiguous("timeout"))
+                .reconcile(
+                    LookupDelay.atMost(Duration.ofHours(1)),
+                    (job, cancellation) -> Outcome.applied("ok")))
         .runOnce(7, Duration.ofMinutes(5));
-    console.sql("UPDATE durable.dispatch SET due_at = now() + interval '1 hour' WHERE state = 'ready'");
+    console.sql(
+        "UPDATE durable.dispatch SET due_at = now() + interval '1 hour' WHERE state = 'ready'");
     for (int i = 0; i < 30; i++) {
       console.queue().scope("shop-" + i % 2).enqueueAndCommit(PAYOUT.request("queued-" + i, ""));
     }

@@ -45,7 +45,9 @@ class OverviewIncidentsTest {
     startOutage();
     ageErrors("12 minutes");
 
-    assertThat(overview()).contains("The last attempts of charge-card failed").doesNotContain("keep failing", CALM);
+    assertThat(overview())
+        .contains("The last attempts of charge-card failed")
+        .doesNotContain("keep failing", CALM);
   }
 
   @Test
@@ -55,7 +57,9 @@ class OverviewIncidentsTest {
     assertThat(overview()).contains(CALM);
 
     console.runMany(CHARGE, "more-", 1, WorkExit.failedWithoutEffect("api_key_expired"));
-    assertThat(overview()).contains("jobs have all failed, most often with <code>api_key_expired").doesNotContain(CALM);
+    assertThat(overview())
+        .contains("jobs have all failed, most often with <code>api_key_expired")
+        .doesNotContain(CALM);
 
     console.operator().retry(WorkFilter.byState(WorkState.FAILED), AUDIT);
     console.runDue(CHARGE, Outcome.applied("ok"));
@@ -87,10 +91,16 @@ class OverviewIncidentsTest {
     console.queue().enqueueAndCommit(CHARGE.request("order-1", ""));
     assertThat(overview()).contains(CALM);
 
-    var payments = console.operator().workers().list().stream().filter(worker -> worker.displayName().equals("payments")).findAny().orElseThrow();
+    var payments =
+        console.operator().workers().list().stream()
+            .filter(worker -> worker.displayName().equals("payments"))
+            .findAny()
+            .orElseThrow();
     console.operator().workers().drain(payments.workerId(), AUDIT);
     assertThat(overview()).contains("no active worker runs their type", "concerns <b>charge-card");
-    assertThat(console.html("/attention")).contains("No active worker runs charge-card").doesNotContain("Nothing is stuck");
+    assertThat(console.html("/attention"))
+        .contains("No active worker runs charge-card")
+        .doesNotContain("Nothing is stuck");
 
     console.operator().workers().resume(payments.workerId(), AUDIT);
     assertThat(overview()).contains(CALM);
@@ -102,10 +112,14 @@ class OverviewIncidentsTest {
     console.registerWorker("mail", Duration.ZERO);
     console.operator().flow().pause(FlowTarget.ofContract("send-invoice"), AUDIT);
     assertThat(overview()).contains("Paused: Job type send-invoice").doesNotContain(CALM);
-    assertThat(console.html("/?contract=charge-card")).contains("No charge-card job needs attention").doesNotContain("Paused");
+    assertThat(console.html("/?contract=charge-card"))
+        .contains("No charge-card job needs attention")
+        .doesNotContain("Paused");
 
     console.operator().flow().pause(FlowTarget.all(), AUDIT);
-    assertThat(console.html("/?contract=charge-card")).contains("Paused: All jobs").doesNotContain("needs attention");
+    assertThat(console.html("/?contract=charge-card"))
+        .contains("Paused: All jobs")
+        .doesNotContain("needs attention");
   }
 
   @Test
@@ -124,7 +138,9 @@ class OverviewIncidentsTest {
   }
 
   private void ageErrors(String interval) {
-    console.sql("UPDATE durable.attempt_rollup SET last_at = last_at - interval '%s' WHERE kind IN ('error', 'declined')".formatted(interval));
+    console.sql(
+        "UPDATE durable.attempt_rollup SET last_at = last_at - interval '%s' WHERE kind IN ('error', 'declined')"
+            .formatted(interval));
   }
 
   private String overview() {
