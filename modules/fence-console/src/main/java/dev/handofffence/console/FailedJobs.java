@@ -26,6 +26,9 @@ final class FailedJobs {
 
   private static final double MAX_SHARE = 0.9;
 
+  /** The overview reloads itself, and no index counts the jobs that failed in a period. */
+  private static final int MAX_COUNTED = 500;
+
   private final PageContext context;
   private final Urgency urgency;
   private final Period period;
@@ -41,7 +44,7 @@ final class FailedJobs {
         SearchCriteria.of(contract, DisplayStatus.FAILED, "")
             .with(SearchCriteria.CONTRACT, contract)
             .with(SearchCriteria.SINCE, Labels.lower(period));
-    this.failed = Matches.of(context, criteria.conditions(context));
+    this.failed = Matches.of(context, criteria.conditions(context), MAX_COUNTED);
   }
 
   Html tile() {

@@ -125,7 +125,7 @@ final class JobSearch {
   Optional<Matches> all() {
     WorkFilter filter = parts.getFirst().filter();
     return parts.size() == 1 && !readsHistory(filter)
-        ? Optional.of(Matches.of(context, filter))
+        ? Optional.of(Matches.of(context, filter, MAX_LIMIT))
         : Optional.empty();
   }
 

@@ -12,10 +12,8 @@ import java.util.List;
  */
 record Matches(List<WorkView> jobs, boolean isWhole) {
 
-  private static final int LIMIT = 1_000;
-
-  static Matches of(PageContext context, WorkFilter filter) {
-    SearchResult found = context.operator().search(filter, LIMIT, null);
+  static Matches of(PageContext context, WorkFilter filter, int limit) {
+    SearchResult found = context.operator().search(filter, limit, null);
     return new Matches(found.jobs(), found.next().isEmpty());
   }
 

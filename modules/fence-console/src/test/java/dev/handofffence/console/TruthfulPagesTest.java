@@ -47,7 +47,7 @@ class TruthfulPagesTest {
         .runOnce(5, Duration.ofMinutes(5));
     console.sql("UPDATE durable.provider_state SET open_until = open_until + interval '1 hour'");
 
-    assertThat(console.open("/").click("7 further jobs are").keys()).hasSize(7);
+    assertThat(console.open("/").click("7 jobs are queued").keys()).hasSize(7);
   }
 
   @Test
