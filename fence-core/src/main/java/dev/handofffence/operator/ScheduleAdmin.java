@@ -26,13 +26,16 @@ public interface ScheduleAdmin {
   List<ScheduleView> list(String search, int limit);
 
   /**
-   * Like {@link #list(String, int)}, with more conditions and in pages.
+   * Like {@link #list(String, int)}, with more conditions and in pages. After a schedule with
+   * exactly the searched name, the order is by name and scope, so a run moves no schedule to
+   * another page.
    *
    * @param search a scope, a contract name or a part of the schedule name; empty for all
    * @param labelValue also finds the schedules whose last job has a label with this value; null for
    *     none. Labels are application data.
    * @param status the status that the schedules must have; null for any
-   * @param offset the number of matches to skip
+   * @param afterName the name of the last schedule of the previous page; empty for the first page
+   * @param afterScope the scope of that schedule
    * @param limit the maximum number of results, from 1 to 1,000
    * @return the schedules
    */
@@ -40,7 +43,8 @@ public interface ScheduleAdmin {
       String search,
       @Nullable String labelValue,
       ScheduleView.@Nullable Status status,
-      int offset,
+      String afterName,
+      String afterScope,
       int limit);
 
   /**

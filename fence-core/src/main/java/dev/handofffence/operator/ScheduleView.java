@@ -61,7 +61,8 @@ public interface ScheduleView {
   /**
    * {@return the total number of runs that were skipped because the schedule was paused, the
    * planned time was missed ({@code Schedule.CatchUp}), the previous job was unfinished ({@code
-   * Schedule.Overlap}), or no worker declared the schedule}
+   * Schedule.Overlap}), or no worker declared the schedule} A period that an operator has since
+   * {@linkplain ScheduleAdmin#runNow run} does not count.
    */
   long skippedRuns();
 

@@ -5,6 +5,7 @@ import dev.handofffence.Problem;
 import dev.handofffence.Provisional;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkRevision;
 import dev.handofffence.operator.WorkView;
 import java.time.Instant;
 import java.util.List;
@@ -153,6 +154,15 @@ public interface OperatorTools {
    *     {@link Problem#SCOPE_NOT_FOUND} if the scope does not exist
    */
   void exportHistory(String scope, Instant from, Instant to, Consumer<AuditEntry> consumer);
+
+  /**
+   * Says for how many jobs a cancellation came too late: those that have had their effect, or may
+   * still have it. Call it after the cancellation.
+   *
+   * @param canceled the jobs, whose revisions are ignored
+   * @return English sentences for display, or empty if none of the jobs can have had its effect
+   */
+  Optional<String> lateCancellation(List<WorkRevision> canceled);
 
   /** {@return all scopes, ordered by name} */
   List<ScopeView> scopes();

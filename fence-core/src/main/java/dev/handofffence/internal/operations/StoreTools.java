@@ -2,12 +2,14 @@ package dev.handofffence.internal.operations;
 
 import static dev.handofffence.generated.Tables.COUNT_JOBS;
 
+import dev.handofffence.Effect;
 import dev.handofffence.internal.operations.command.StoreConflictGroups;
 import dev.handofffence.internal.operations.query.CountSql;
 import dev.handofffence.internal.operations.query.DescriptionSql;
 import dev.handofffence.internal.operations.query.HistoryExport;
 import dev.handofffence.internal.operations.query.OperatorContext;
 import dev.handofffence.internal.operations.query.RecordedCommandSql;
+import dev.handofffence.internal.operations.query.Search;
 import dev.handofffence.internal.operations.query.StatisticsSql;
 import dev.handofffence.internal.operations.query.StoredContent;
 import dev.handofffence.internal.operations.query.WorkDetailsSql;
@@ -19,6 +21,7 @@ import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.operator.WorkRevision;
 import dev.handofffence.operator.WorkView;
 import dev.handofffence.tools.AuditEntry;
 import dev.handofffence.tools.ConflictGroups;
@@ -32,12 +35,14 @@ import dev.handofffence.tools.WorkDetails;
 import dev.handofffence.tools.WorkStatistics;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** Implements {@link OperatorTools}. */
 final class StoreTools implements OperatorTools {
@@ -145,5 +150,28 @@ final class StoreTools implements OperatorTools {
   @Override
   public boolean hasSeveralScopes() {
     return context.hasSeveralScopes();
+  }
+
+  @Override
+  public Optional<String> lateCancellation(List<WorkRevision> canceled) {
+    Map<Effect, Long> effects = Search.countEffects(context, canceled);
+    String open =
+        jobs(
+            effects.get(Effect.UNKNOWN),
+            " may already have been sent, and may still charge or pay.");
+    String applied = jobs(effects.get(Effect.YES), " already had the effect.");
+    return open.isEmpty() && applied.isEmpty()
+        ? Optional.empty()
+        : Optional.of(
+            "The cancellation came too late."
+                + applied
+                + open
+                + " Nothing is taken back, and no further request is sent.");
+  }
+
+  private static String jobs(@Nullable Long count, String predicate) {
+    return count == null
+        ? ""
+        : String.format(Locale.ROOT, " %,d %s%s", count, count == 1 ? "job" : "jobs", predicate);
   }
 }

@@ -44,7 +44,7 @@ final class AdvanceSql {
   private static final ArrayColumn<Advance, Boolean> ENDS_REQUEST =
       column(Columns.named("ends_request", SQLDataType.BOOLEAN), each -> each.firing.endsRequest());
   private static final ArrayColumn<Advance, Long> SKIPPED =
-      column(SCHEDULE.SKIPPED_RUNS, each -> (long) each.firing.skipped().size());
+      column(SCHEDULE.SKIPPED_RUNS, each -> each.firing.newlySkipped());
 
   // In the remaining columns, null keeps the stored value.
   private static final ArrayColumn<Advance, Instant> LAST_SKIPPED_AT =

@@ -38,4 +38,12 @@ record PreparedFiring(
   @Nullable Instant lastSkippedAt() {
     return skipped.isEmpty() ? null : skipped.get(skipped.size() - 1).at();
   }
+
+  /** Returns the change in the number of skipped runs, which a requested run can reduce. */
+  long newlySkipped() {
+    boolean makesUp =
+        endsRequest
+            && runs.stream().anyMatch(run -> schedule.hasSkippedPeriodAt(run.planned().at()));
+    return makesUp ? -1 : skipped.size();
+  }
 }

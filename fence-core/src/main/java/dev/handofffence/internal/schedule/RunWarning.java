@@ -1,6 +1,7 @@
 package dev.handofffence.internal.schedule;
 
 import dev.handofffence.Problem;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,5 +23,10 @@ final class RunWarning {
   /** Returns the text that the schedule stores for operators. */
   static String stored(String warning) {
     return CODE + ": " + warning;
+  }
+
+  /** Reverses {@link #stored}. Returns an empty text for no warning. */
+  static String text(@Nullable String stored) {
+    return stored == null ? "" : stored.substring(stored("").length());
   }
 }

@@ -1,8 +1,10 @@
 package dev.handofffence.cli;
 
 import com.zaxxer.hikari.HikariDataSource;
+import com.zaxxer.hikari.pool.HikariPool;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
 
 /**
@@ -12,6 +14,9 @@ import java.time.Duration;
 final class CommandPool extends HikariDataSource {
 
   private static final int SIZE = 4;
+
+  /** How long to wait for the pool before asking whether the server still accepts logins. */
+  private static final long PATIENCE_MILLIS = 1_000;
 
   private final DirectDataSource source;
   private volatile boolean hasLoggedIn;
@@ -31,10 +36,24 @@ final class CommandPool extends HikariDataSource {
   @Override
   public Connection getConnection() throws SQLException {
     if (hasLoggedIn) {
-      return super.getConnection();
+      return borrow();
     }
     Connection first = source.getConnection();
     hasLoggedIn = true;
     return first;
+  }
+
+  /** The pool would keep trying for the whole timeout, although the server refuses at once. */
+  private Connection borrow() throws SQLException {
+    if (getHikariPoolMXBean() instanceof HikariPool pool) {
+      try {
+        return pool.getConnection(PATIENCE_MILLIS);
+      } catch (SQLTransientConnectionException e) {
+        if (pool.getActiveConnections() < SIZE) {
+          source.getConnection().close();
+        }
+      }
+    }
+    return super.getConnection();
   }
 }

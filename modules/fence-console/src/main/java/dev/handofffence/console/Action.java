@@ -12,6 +12,7 @@ import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkView;
 import dev.handofffence.tools.CommandWarning;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
@@ -28,6 +29,8 @@ enum Action {
   RULED_OUT("The effect did not happen", "The effects did not happen", CommandWarning.RULED_OUT),
   REJECTED("The provider rejected it", "The provider rejected them", CommandWarning.REJECTED),
   CANCEL("Cancel job", "Cancel jobs", CommandWarning.CANCEL);
+
+  private static final int USUAL_DAYS = 62;
 
   private final String label;
   private final String bulkLabel;
@@ -86,11 +89,22 @@ enum Action {
    * Returns what the confirmation page shows. It is always marked as dangerous, because each action
    * can affect a payment. If the action sends any jobs, the button says so.
    */
-  Plan plan(String name, Preview preview, Html details) {
+  Plan plan(String name, Preview preview, Html details, String runAt) {
     Plan plan =
         Plan.dangerous(name, warning.text(preview), details)
             .sending(preview, this == RESCHEDULE ? " at the new time" : "");
+    plan = distance(runAt).map(plan::beginningWith).orElse(plan);
     return warning.headline(preview).map(plan::beginningWith).orElse(plan);
+  }
+
+  /** Points out a new start time that is so far away that it may be mistyped. */
+  private Optional<String> distance(String runAt) {
+    return parseTime(runAt)
+        .map(time -> Duration.between(Instant.now(), time).toDays())
+        .filter(days -> this == RESCHEDULE && days > USUAL_DAYS)
+        .map(days ->
+            "The new time is %s from now. Check the date."
+                .formatted(days < 730 ? days + " days" : days / 365 + " years"));
   }
 
   /** Returns why the action would change nothing for a job. */

@@ -144,7 +144,8 @@ final class BulkActionPage implements Submission {
             "{}{}",
             jobs.render(),
             Layout.details(isSelection ? Html.EMPTY : criteria.describe(), input.describe(action)));
-    return PreviewedJobs.pin(action.plan(action.bulkLabel(), dryRun.preview(), details), dryRun);
+    return PreviewedJobs.pin(
+        action.plan(action.bulkLabel(), dryRun.preview(), details, input.runAt()), dryRun);
   }
 
   /** Returns the selected jobs, or those of the newest matches, that the dry run has left out. */
@@ -171,7 +172,18 @@ final class BulkActionPage implements Submission {
 
   @Override
   public Result result(List<RecordedCommand> changes, Map<Problem, Long> refused) {
-    return PreviewedJobs.result(
-        context, changes, refused, Labels.count(changes.size(), "job changed.", "jobs changed."));
+    Result result =
+        PreviewedJobs.result(
+            context,
+            changes,
+            refused,
+            Labels.count(changes.size(), "job changed.", "jobs changed."));
+    return Action.of(context.field("action")) == Action.CANCEL
+        ? result.despite(
+            context
+                .operator()
+                .tools()
+                .lateCancellation(PreviewedJobs.filter(context).jobs().orElseThrow()))
+        : result;
   }
 }

@@ -15,7 +15,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -61,8 +60,7 @@ record FlowForm(PageContext context) implements Submission {
             "{}{}",
             Layout.detail("Jobs", ProvidersPage.name(target)),
             waitingJobs(contracts(target, providers), counts));
-    Optional<ProviderView> current =
-        providers.stream().filter(provider -> provider.target().equals(target)).findAny();
+
     Plan plan =
         switch (action) {
           case "pause" ->
@@ -72,14 +70,19 @@ record FlowForm(PageContext context) implements Submission {
                       Layout.details(jobs))
                   .boundTo();
           case "resume" -> resumption(jobs, providers);
-          case "limit" -> override(jobs, current);
+          case "limit" -> override(jobs);
           default ->
               Plan.harmless(
                       "Remove override",
                       Html.of(
                           "<p>The limit that the application declares applies again.</p>{}",
-                          Layout.details(jobs, currentLimit(current))))
-                  .boundTo(currentLimit(current));
+                          Layout.details(
+                              jobs,
+                              currentLimit(),
+                              Layout.detail(
+                                  "New limit",
+                                  Labels.limit(context.operator().flow().declaredLimit(target))))))
+                  .boundTo(currentLimit());
         };
     return plan.inScopes(target.scope().stream());
   }
@@ -93,15 +96,29 @@ record FlowForm(PageContext context) implements Submission {
     Optional<PauseView> own =
         pauses.stream().filter(pause -> pause.target().equals(target())).findAny();
     boolean staysPaused = others(pauses).anyMatch(other -> covers(other, target(), providers));
-    return Plan.dangerous(
+    Plan plan =
+        Plan.dangerous(
             "Resume",
             (staysPaused
                     ? "These jobs do not start yet."
                     : "The waiting jobs can go to the provider at once, and charge or pay customers.")
                 + remainingPauses(pauses, providers),
             Layout.details(
-                jobs, own.map(pause -> Layout.detail("Pause", ProvidersPage.describe(pause)))))
-        .boundTo(own.map(PauseView::pausedAt));
+                jobs, own.map(pause -> Layout.detail("Pause", ProvidersPage.describe(pause)))));
+    if (own.filter(this::holdsACopy).isPresent()) {
+      plan =
+          plan.beginningWith(
+              "This database may be a copy. If its original still runs, customers are charged or paid twice.");
+    }
+    return plan.boundTo(own.map(PauseView::pausedAt));
+  }
+
+  /** Whether a pause dates from before the review of a failover that may have made a copy. */
+  private boolean holdsACopy(PauseView pause) {
+    return context.operator().failovers().list().stream()
+        .filter(failover -> failover.isCopy() && !failover.isLossless())
+        .anyMatch(
+            failover -> failover.acknowledgedAt().filter(pause.pausedAt()::isAfter).isEmpty());
   }
 
   private Stream<FlowTarget> others(List<PauseView> pauses) {
@@ -156,19 +173,19 @@ record FlowForm(PageContext context) implements Submission {
                 .toList());
   }
 
-  private Plan override(Html jobs, Optional<ProviderView> current) {
-    Limit limit = limit();
+  private Plan override(Html jobs) {
+    Limit current = current();
+    Limit limit = limit(current);
     Plan plan =
         Plan.dangerous(
             "Set limit",
             "A limit that is too low delays payments, and jobs still fail at their deadlines. One that is too high can overload the provider. The override outlasts deployments.",
-            Layout.details(jobs, currentLimit(current), Layout.detail("New limit", limit)));
-    List<String> loosened =
-        current.map(provider -> loosened(provider.limit(), limit)).orElse(List.of());
+            Layout.details(jobs, currentLimit(), Layout.detail("New limit", Labels.limit(limit))));
+    List<String> loosened = loosened(current, limit);
     if (!loosened.isEmpty()) {
       plan = plan.beginningWith(String.join(" ", loosened));
     }
-    return plan.boundTo(currentLimit(current));
+    return plan.boundTo(currentLimit());
   }
 
   /** Says in which respects the new limit allows more than the old one. Zero means no limit. */
@@ -183,8 +200,7 @@ record FlowForm(PageContext context) implements Submission {
       sentences.add("This removes the rate limit.");
     } else if (old.maxPerPeriod() > 0 && rate(next) > rate(old)) {
       sentences.add(
-          String.format(
-              Locale.ROOT, "This raises the rate by %,.0f%%.", 100 * (rate(next) / rate(old) - 1)));
+          "This raises the rate from %s to %s.".formatted(describeRate(old), describeRate(next)));
     }
     return sentences;
   }
@@ -193,14 +209,27 @@ record FlowForm(PageContext context) implements Submission {
     return (double) limit.maxPerPeriod() / limit.period().toNanos();
   }
 
-  /** A scope without a state of its own is not listed, so its limit is unknown here. */
-  private static Html currentLimit(Optional<ProviderView> current) {
+  private static String describeRate(Limit limit) {
+    return Labels.limit(Limit.none().andRate(limit.maxPerPeriod(), limit.period()));
+  }
+
+  private Optional<ProviderView> listed() {
+    return context.operator().flow().providers().stream()
+        .filter(provider -> provider.target().equals(target()))
+        .findAny();
+  }
+
+  /** A scope without a state of its own is not listed, and has the declared limit. */
+  private Limit current() {
+    return listed()
+        .map(ProviderView::limit)
+        .orElseGet(() -> context.operator().flow().declaredLimit(target()));
+  }
+
+  private Html currentLimit() {
     return Layout.detail(
         "Current limit",
-        current
-            .map(ProvidersPage::describeLimit)
-            .orElse(
-                "The one that the application declares for each scope, if any. Both its concurrency and its rate are replaced."));
+        listed().map(ProvidersPage::describeLimit).orElseGet(() -> Labels.limit(current())));
   }
 
   /**
@@ -262,7 +291,7 @@ record FlowForm(PageContext context) implements Submission {
       case "resume" -> operator.flow().resume(target, audit);
       case "reset" -> operator.flow().resetLimit(target, audit);
       case "limit" -> {
-        operator.flow().overrideLimit(target, limit(), audit);
+        operator.flow().overrideLimit(target, limit(current()), audit);
         yield true;
       }
       default -> throw ErrorPage.unknownAction();
@@ -281,20 +310,22 @@ record FlowForm(PageContext context) implements Submission {
         .map(jobs -> jobs.substring(prefix.length()));
   }
 
-  private Limit limit() {
-    Optional<Limit> concurrency = intParameter("concurrency").map(Limit::concurrency);
-    return intParameter("rate")
-        .map(rate ->
-            concurrency
-                .orElse(Limit.none())
-                .andRate(
-                    rate,
-                    Duration.ofSeconds(
-                        intParameter("seconds")
-                            .orElseThrow(() -> Refusal.ofInput("Choose the period of the rate.")))))
-        .or(() -> concurrency)
-        .orElseThrow(() ->
-            new FenceException(Problem.INVALID_REQUEST, "enter a concurrency, a rate or both"));
+  /** Changes only the values that the form names. Zero removes a limit. */
+  private Limit limit(Limit current) {
+    Optional<Integer> concurrency = intParameter("concurrency");
+    Optional<Integer> rate = intParameter("rate");
+    Optional<Duration> period = intParameter("seconds").map(Duration::ofSeconds);
+    if (concurrency.isEmpty() && rate.isEmpty()) {
+      throw new FenceException(Problem.INVALID_REQUEST, "enter a concurrency, a rate or both");
+    } else if (rate.isEmpty() && period.isPresent()) {
+      throw Refusal.ofInput("Enter the rate for that period, or choose none.");
+    } else if (rate.orElse(0) != 0 && period.isEmpty()) {
+      throw Refusal.ofInput("Choose the period of the rate.");
+    }
+    int running = concurrency.orElse(current.maxConcurrency());
+    int calls = rate.orElse(current.maxPerPeriod());
+    Limit limit = running == 0 ? Limit.none() : Limit.concurrency(running);
+    return calls == 0 ? limit : limit.andRate(calls, period.orElse(current.period()));
   }
 
   private Optional<Integer> intParameter(String name) {

@@ -47,7 +47,7 @@ record JobsPreview(PageContext context, CommandResult dryRun, List<UUID> unchang
         plannedLookups(shown),
         Labels.providerKeys(dryRun.preview().providerKeys()),
         all.size() > MAX_ROWS ? groups() : Html.EMPTY,
-        table(shown),
+        shown.isEmpty() ? Html.EMPTY : table(shown),
         refused());
   }
 

@@ -57,6 +57,10 @@ final class ProvidersPage {
     Urgency urgency = Urgency.of(context);
     List<ProviderView> providers = providers(urgency, pauses, counts);
     List<Html> parts = new ArrayList<>(List.of(message));
+    boolean isUnrecorded = context.operator().failovers().pending().isPresent();
+    if (isUnrecorded) {
+      parts.add(FailoverSection.unrecorded());
+    }
     pauses.forEach(pause -> parts.add(resumeSection(pause.target(), describe(pause), false)));
     providers.stream()
         .filter(ProvidersPage::isHeld)
@@ -77,7 +81,7 @@ final class ProvidersPage {
               "Providers",
               List.of("Provider", "Job types", "State", "Running", "Limit"),
               byName.values().stream()
-                  .map(views -> row(views, urgency, pauses, showsScopes))
+                  .map(views -> row(views, urgency, pauses, showsScopes, isUnrecorded))
                   .toList()));
     }
     if (context.canOperate()) {
@@ -187,13 +191,22 @@ final class ProvidersPage {
    * @param views the provider as a whole, followed by those scopes
    */
   private static List<Object> row(
-      List<ProviderView> views, Urgency urgency, List<PauseView> pauses, boolean showsScopes) {
+      List<ProviderView> views,
+      Urgency urgency,
+      List<PauseView> pauses,
+      boolean showsScopes,
+      boolean isUnrecorded) {
     ProviderView whole = views.get(0);
     List<String> contracts =
         views.stream().flatMap(view -> view.contracts().stream()).distinct().toList();
     List<Html> states = new ArrayList<>(failures(contracts, urgency).stream().toList());
     List<Html> limits = new ArrayList<>(List.of(Html.of("{}", describeLimit(whole))));
     whole.waiting().ifPresent(wait -> states.add(state(whole)));
+    if (isUnrecorded) {
+      states.add(
+          Html.of(
+              "{} until the failover or restore is recorded", Labels.badge("caution", "unknown")));
+    }
     if (whole.waiting().filter(wait -> wait.reason() == FlowWait.Reason.PAUSED).isEmpty()) {
       pauses.stream()
           .map(PauseView::target)
@@ -219,7 +232,7 @@ final class ProvidersPage {
   }
 
   static String describeLimit(ProviderView provider) {
-    return provider.limit() + (provider.isOverridden() ? " (override)" : "");
+    return Labels.limit(provider.limit()) + (provider.isOverridden() ? " (override)" : "");
   }
 
   private static List<Html> lines(List<Html> lines) {
@@ -279,8 +292,8 @@ final class ProvidersPage {
         Html.of(
             """
             <label>Provider<select name="jobs" required><option value="">Choose…</option>{}</select></label>
-            {}<label>Concurrency<input type="number" name="concurrency" value="{}" min="1" placeholder="unlimited"></label>
-            <label>Rate<input type="number" name="rate" value="{}" min="1" placeholder="unlimited"></label>
+            {}<label>Concurrency<input type="number" name="concurrency" value="{}" min="0" placeholder="unchanged"></label>
+            <label>Rate<input type="number" name="rate" value="{}" min="0" placeholder="unchanged"></label>
             <label>Per<select name="seconds"><option value="">Choose…</option>{}</select></label>
             """,
             options("limit", PROVIDER_PREFIX, providers.stream().map(ProviderView::name)),
@@ -295,7 +308,7 @@ final class ProvidersPage {
     return Layout.section(
         "Override a limit",
         Html.of(
-            "<p>An override replaces both the concurrency and the rate that the application declares. It stays in effect after a deployment.</p>{}",
+            "<p>An empty field keeps its current value, and 0 removes that limit. The override holds both values, and stays in effect after a deployment.</p>{}",
             context.form(
                 PATH,
                 PATH,

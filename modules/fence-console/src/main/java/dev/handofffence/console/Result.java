@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
  * What a confirmed form has done. It travels sealed in the URL of the next page, so that a reload
  * shows it again without repeating the action, and nobody can make one up.
  *
- * @param isComplete whether everything in the preview was applied
+ * @param isComplete whether everything in the preview was applied, and has achieved its aim
  * @param unchanged some of the previewed jobs that were left unchanged
  */
 record Result(boolean isComplete, String text, Map<Problem, Long> refused, List<UUID> unchanged) {
@@ -28,6 +28,13 @@ record Result(boolean isComplete, String text, Map<Problem, Long> refused, List<
         ? new Result(
             false, "Nothing was changed, because someone else was faster.", Map.of(), List.of())
         : new Result(true, done, Map.of(), List.of());
+  }
+
+  /** Returns a copy that also says that the action has missed its aim, if it has. */
+  Result despite(Optional<String> shortfall) {
+    return shortfall
+        .map(more -> new Result(false, text + " " + more, refused, unchanged))
+        .orElse(this);
   }
 
   /** Adds the time of the change, because the page may be reloaded long after it was undone. */

@@ -7,6 +7,7 @@ import dev.handofffence.operator.ScheduleView;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.tools.RecordedCommand;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -137,7 +138,17 @@ record ScheduleForm(PageContext context) implements Submission {
         Layout.detail("Status", SchedulesPage.status(schedule)),
         schedule.lastRunAt().map(time -> Layout.detail("Last run", Labels.timestamp(time))),
         lastDescription(schedule).map(text -> Layout.detail("Last job", text)),
-        Layout.detail("Next run", SchedulesPage.nextRun(schedule)));
+        Layout.detail("Next run", nextRun(schedule)));
+  }
+
+  /** A paused schedule keeps its planned time up to date only while a worker skips its runs. */
+  private Html nextRun(ScheduleView schedule) {
+    if (!context.field("action").equals("resume") || schedule.runRequestedAt().isPresent()) {
+      return SchedulesPage.nextRun(schedule);
+    }
+    return schedule.nextRunAt().isAfter(Instant.now())
+        ? Labels.timestamp(schedule.nextRunAt())
+        : Html.of("The first planned time from now on");
   }
 
   @Override

@@ -18,11 +18,13 @@ record SchedulesPage(PageContext context) {
 
   static final String SEARCH = "search";
 
+  private static final String AFTER_NAME = "afterName";
+  private static final String AFTER_SCOPE = "afterScope";
   private static final int MAX_ROWS = 100;
 
   /** Returns the fields that say which schedules are shown. */
   static Map<String, String> search(PageContext context) {
-    return context.fields("search", "status", "skip");
+    return context.fields(SEARCH, "status", AFTER_NAME, AFTER_SCOPE);
   }
 
   ConsoleResponse show() {
@@ -42,11 +44,15 @@ record SchedulesPage(PageContext context) {
     }
     parts.add(
         schedules.isEmpty()
-            ? Layout.messageBox("plain", "No schedules found.")
+            ? Layout.messageBox(
+                "plain",
+                "No schedules found."
+                    + (context.field(SEARCH).isEmpty() ? "" : Labels.CASE_MATTERS))
             : table(schedules, showsScopes));
     if (schedules.size() > MAX_ROWS) {
       Map<String, String> next = search(context);
-      next.put("skip", String.valueOf(context.position("skip") + MAX_ROWS));
+      next.put(AFTER_NAME, schedules.get(MAX_ROWS - 1).name());
+      next.put(AFTER_SCOPE, schedules.get(MAX_ROWS - 1).scope());
       parts.add(Html.of("<p>{}</p>", context.link(context.url(PATH, next), "Next page")));
     }
     return context.page(PATH, "Schedules", Html.of("{}", parts));
@@ -64,7 +70,8 @@ record SchedulesPage(PageContext context) {
                 .filter(this::isSelected)
                 .findAny()
                 .orElse(null),
-            context.position("skip"),
+            context.field(AFTER_NAME),
+            context.field(AFTER_SCOPE),
             MAX_ROWS + 1);
   }
 
@@ -149,8 +156,11 @@ record SchedulesPage(PageContext context) {
       case PAUSED -> Labels.badge("canceled", "paused");
       case OVERDUE ->
           Html.of(
-              "{} No worker is enqueueing its jobs. Delete the schedule if it was removed from the code.",
-              Labels.badge("caution", "overdue"));
+              "{} No worker is enqueueing its jobs. Check that a worker for its job type is active.{}",
+              Labels.badge("caution", "overdue"),
+              schedule.isDeclared()
+                  ? " Delete the schedule only if it was removed from the code."
+                  : "");
       case FAILING -> Html.of("{} {}", Labels.badge("caution", "failing"), schedule.error());
     };
   }

@@ -220,8 +220,19 @@ class TruthfulPagesTest {
     Screen page = console.open("/providers").keep();
 
     assertThat(
-            page.press("Set limit", "jobs", "provider:bank", "rate", "300", "seconds", "60").text())
-        .contains("removes the limit of 2 concurrent jobs", "Current limit " + limit)
+            page.press(
+                    "Set limit",
+                    "jobs",
+                    "provider:bank",
+                    "concurrency",
+                    "0",
+                    "rate",
+                    "300",
+                    "seconds",
+                    "60")
+                .text())
+        .contains(
+            "removes the limit of 2 concurrent jobs", "Current limit 2 concurrent, 600 per minute")
         .doesNotContain("raises");
     assertThat(
             page.press(
@@ -235,7 +246,7 @@ class TruthfulPagesTest {
                     "seconds",
                     "1")
                 .text())
-        .contains("raises the rate by 2,900%")
+        .contains("raises the rate from 600 per minute to 300 per second")
         .doesNotContain("removes");
   }
 

@@ -11,10 +11,13 @@ import static dev.handofffence.internal.store.ScopedSql.SCOPE_KEY;
 import static org.jooq.impl.DSL.condition;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.noCondition;
 import static org.jooq.impl.DSL.param;
+import static org.jooq.impl.DSL.row;
 import static org.jooq.impl.DSL.select;
 
 import dev.handofffence.internal.sql.Statement;
+import java.util.List;
 import org.jooq.Condition;
 import org.jooq.Field;
 import org.jooq.Param;
@@ -32,9 +35,13 @@ final class ScheduleSearchSql {
   /** The name of a status, or empty for any. */
   static final Param<String> WANTED_STATUS = param("wanted_status", SQLDataType.CLOB);
 
-  static final Param<Integer> OFFSET = param("skipped_rows", SQLDataType.INTEGER);
+  /** The last schedule of the previous page. Both are empty for the first page. */
+  static final Param<String> AFTER_NAME = param("after_name", SQLDataType.CLOB);
 
-  static final Statement LIST = list();
+  static final Param<String> AFTER_SCOPE = param("after_scope", SQLDataType.CLOB);
+
+  static final Statement BY_NEXT_RUN = list(/* isPaged= */ false);
+  static final Statement PAGE = list(/* isPaged= */ true);
 
   static final Statement FIND =
       Statement.ofRows(
@@ -47,7 +54,7 @@ final class ScheduleSearchSql {
 
   private ScheduleSearchSql() {}
 
-  private static Statement list() {
+  private static Statement list(boolean isPaged) {
     Condition hasLabel =
         ALL_SCHEDULES.LAST_WORK_ID.in(
             select(ALL_LABELS.WORK_ID)
@@ -62,16 +69,24 @@ final class ScheduleSearchSql {
             .or(hasLabel)
             .asTable("found");
     Field<String> name = column(found, ALL_SCHEDULES.NAME);
+    Field<String> scope = column(found, ALL_SCHEDULES.SCOPE_ID);
+    Field<Boolean> isInexact = field(name.ne(NAME));
+    Condition isOnLaterPage =
+        AFTER_NAME
+            .eq(inline(""))
+            .or(
+                row(isInexact, name, scope)
+                    .gt(field(AFTER_NAME.ne(NAME)), AFTER_NAME, AFTER_SCOPE));
+    List<Field<?>> order =
+        isPaged
+            ? List.of(isInexact, name, scope)
+            : List.of(isInexact, column(found, ALL_SCHEDULES.NEXT_AT), scope, name);
     return Statement.ofRows(
         select(found.fields())
             .from(found)
             .where(WANTED_STATUS.in(inline(""), column(found, STATUS)))
-            .orderBy(
-                field(name.ne(NAME)),
-                column(found, ALL_SCHEDULES.NEXT_AT),
-                column(found, ALL_SCHEDULES.SCOPE_ID),
-                name)
-            .limit(ROW_LIMIT)
-            .offset(OFFSET));
+            .and(isPaged ? isOnLaterPage : noCondition())
+            .orderBy(order)
+            .limit(ROW_LIMIT));
   }
 }
