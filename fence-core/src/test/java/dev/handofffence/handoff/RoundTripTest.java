@@ -17,7 +17,6 @@ import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -59,11 +58,6 @@ class RoundTripTest extends HandoffFixture {
     assertTwoRoundTrips(option);
   }
 
-  /**
-   * The fence supports the driver's autosave option only with pgjdbc 42.7.10 or later. The JUnit
-   * tag "autosave" lets builds with an older driver skip this test.
-   */
-  @Tag("autosave")
   @ParameterizedTest
   @ValueSource(strings = "autosave=conservative")
   void success_takesTwoRoundTripsUnderAutosave(String option) throws Exception {

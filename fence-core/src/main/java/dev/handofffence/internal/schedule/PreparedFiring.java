@@ -36,7 +36,7 @@ record PreparedFiring(
   }
 
   @Nullable Instant lastSkippedAt() {
-    return skipped.isEmpty() ? null : skipped.get(skipped.size() - 1).at();
+    return skipped.isEmpty() ? null : skipped.getLast().at();
   }
 
   /** Returns the change in the number of skipped runs, which a requested run can reduce. */

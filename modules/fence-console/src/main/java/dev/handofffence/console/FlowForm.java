@@ -190,20 +190,18 @@ record FlowForm(PageContext context) implements Submission {
 
   /** Says in which respects the new limit allows more than the old one. Zero means no limit. */
   private static List<String> loosened(Limit old, Limit next) {
+    if (next.equals(Limit.none()) && !old.equals(next)) {
+      return List.of("This removes all limits.");
+    }
     List<String> sentences = new ArrayList<>();
-    if (old.maxConcurrency() > 0 && next.maxConcurrency() == 0) {
-      sentences.add("This removes the limit of " + old.maxConcurrency() + " concurrent jobs.");
-    } else if (old.maxConcurrency() > 0 && next.maxConcurrency() > old.maxConcurrency()) {
+    if (old.maxConcurrency() > 0 && next.maxConcurrency() > old.maxConcurrency()) {
       sentences.add("This raises the concurrency.");
     }
-    if (old.maxPerPeriod() > 0 && next.maxPerPeriod() == 0) {
-      sentences.add("This removes the rate limit.");
-    } else if (old.maxPerPeriod() > 0 && rate(next) > rate(old)) {
-      sentences.add(
-          "This raises the rate from %s to %s.".formatted(describeRate(old), describeRate(next)));
+    if (old.maxPerPeriod() > 0 && rate(next) > rate(old)) {
+      sentences.add("This raises the rate from %s to %s.".formatted(describeRate(old), describeRate(next)));
     }
     return sentences;
-  }
+}
 
   private static double rate(Limit limit) {
     return (double) limit.maxPerPeriod() / limit.period().toNanos();
@@ -310,7 +308,7 @@ record FlowForm(PageContext context) implements Submission {
         .map(jobs -> jobs.substring(prefix.length()));
   }
 
-  /** Changes only the values that the form names. Zero removes a limit. */
+  /** Changes only the values that the form names. Zero in both removes the limits. */
   private Limit limit(Limit current) {
     Optional<Integer> concurrency = intParameter("concurrency");
     Optional<Integer> rate = intParameter("rate");
@@ -324,6 +322,12 @@ record FlowForm(PageContext context) implements Submission {
     }
     int running = concurrency.orElse(current.maxConcurrency());
     int calls = rate.orElse(current.maxPerPeriod());
+    boolean removesOne =
+        (running == 0) != (calls == 0)
+            && (running == 0 ? current.maxConcurrency() : current.maxPerPeriod()) > 0;
+    if (removesOne) {
+      throw Refusal.ofInput("An override cannot remove only one limit. Enter a high value instead, or 0 in both fields.");
+    }
     Limit limit = running == 0 ? Limit.none() : Limit.concurrency(running);
     return calls == 0 ? limit : limit.andRate(calls, period.orElse(current.period()));
   }

@@ -308,7 +308,7 @@ final class ProvidersPage {
     return Layout.section(
         "Override a limit",
         Html.of(
-            "<p>An empty field keeps its current value, and 0 removes that limit. The override holds both values, and stays in effect after a deployment.</p>{}",
+            "<p>An empty field keeps its current value, and 0 in both fields removes the limits. The override holds both values, and stays in effect after a deployment.</p>{}",
             context.form(
                 PATH,
                 PATH,

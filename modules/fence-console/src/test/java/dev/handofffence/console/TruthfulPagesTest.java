@@ -224,15 +224,10 @@ class TruthfulPagesTest {
                     "Set limit",
                     "jobs",
                     "provider:bank",
-                    "concurrency",
-                    "0",
-                    "rate",
-                    "300",
-                    "seconds",
-                    "60")
+                    "concurrency", "0", "rate", "0")
                 .text())
         .contains(
-            "removes the limit of 2 concurrent jobs", "Current limit 2 concurrent, 600 per minute")
+            "removes all limits", "Current limit 2 concurrent, 600 per minute")
         .doesNotContain("raises");
     assertThat(
             page.press(

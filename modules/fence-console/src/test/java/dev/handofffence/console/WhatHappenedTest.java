@@ -165,8 +165,7 @@ class WhatHappenedTest {
     // scope, concurrency, rate, seconds, the new limit
     "'', 2, '', '', '2 concurrent, 10 per 1 minute'",
     "'', '', 5, 1, '8 concurrent, 5 per 1 second'",
-    "'', '', 0, '', 8 concurrent",
-    "'', 0, '', '', 10 per 1 minute",
+    "'', 0, 0, '', unlimited",
     "default, 1, '', '', '1 concurrent, 3 per 1 minute'"
   })
   void limitForm_changesOnlyWhatItNames(
@@ -197,6 +196,15 @@ class WhatHappenedTest {
             view -> assertThat(view.target()).isEqualTo(target),
             view -> assertThat(view.limit()).hasToString(expected),
             view -> assertThat(view.waiting()).isEmpty());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"concurrency", "rate"})
+  void limitForm_refusesToRemoveOnlyOneValue(String field) {
+    declareBank();
+
+    assertThat(preview("/providers", "/providers", PROVIDER_FORM, Map.of("action", "limit", "jobs", "provider:bank", field, "0")).body())
+        .contains("cannot remove only one limit");
   }
 
   @Test
