@@ -198,10 +198,11 @@ record FlowForm(PageContext context) implements Submission {
       sentences.add("This raises the concurrency.");
     }
     if (old.maxPerPeriod() > 0 && rate(next) > rate(old)) {
-      sentences.add("This raises the rate from %s to %s.".formatted(describeRate(old), describeRate(next)));
+      sentences.add(
+          "This raises the rate from %s to %s.".formatted(describeRate(old), describeRate(next)));
     }
-    return sentences;
-}
+    return List.copyOf(sentences);
+  }
 
   private static double rate(Limit limit) {
     return (double) limit.maxPerPeriod() / limit.period().toNanos();
@@ -326,7 +327,8 @@ record FlowForm(PageContext context) implements Submission {
         (running == 0) != (calls == 0)
             && (running == 0 ? current.maxConcurrency() : current.maxPerPeriod()) > 0;
     if (removesOne) {
-      throw Refusal.ofInput("An override cannot remove only one limit. Enter a high value instead, or 0 in both fields.");
+      throw Refusal.ofInput(
+          "An override cannot remove only one limit. Enter a high value instead, or 0 in both fields.");
     }
     Limit limit = running == 0 ? Limit.none() : Limit.concurrency(running);
     return calls == 0 ? limit : limit.andRate(calls, period.orElse(current.period()));

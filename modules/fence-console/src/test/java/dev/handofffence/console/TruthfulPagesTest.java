@@ -220,14 +220,9 @@ class TruthfulPagesTest {
     Screen page = console.open("/providers").keep();
 
     assertThat(
-            page.press(
-                    "Set limit",
-                    "jobs",
-                    "provider:bank",
-                    "concurrency", "0", "rate", "0")
+            page.press("Set limit", "jobs", "provider:bank", "concurrency", "0", "rate", "0")
                 .text())
-        .contains(
-            "removes all limits", "Current limit 2 concurrent, 600 per minute")
+        .contains("removes all limits", "Current limit 2 concurrent, 600 per minute")
         .doesNotContain("raises");
     assertThat(
             page.press(

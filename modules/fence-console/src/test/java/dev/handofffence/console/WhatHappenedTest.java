@@ -203,7 +203,13 @@ class WhatHappenedTest {
   void limitForm_refusesToRemoveOnlyOneValue(String field) {
     declareBank();
 
-    assertThat(preview("/providers", "/providers", PROVIDER_FORM, Map.of("action", "limit", "jobs", "provider:bank", field, "0")).body())
+    assertThat(
+            preview(
+                    "/providers",
+                    "/providers",
+                    PROVIDER_FORM,
+                    Map.of("action", "limit", "jobs", "provider:bank", field, "0"))
+                .body())
         .contains("cannot remove only one limit");
   }
 
