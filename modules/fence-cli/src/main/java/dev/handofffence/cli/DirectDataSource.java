@@ -1,6 +1,8 @@
 package dev.handofffence.cli;
 
 import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -22,17 +24,10 @@ final class DirectDataSource extends PGSimpleDataSource {
 
   private static final long serialVersionUID = 1L;
 
-  private final transient List<String> servers;
-
   /** The index of the server that answered last, so that a silent one delays only one login. */
   private volatile int first;
 
   private boolean switchesRole;
-
-  /** Creates a data source for the {@linkplain JdbcUrl#servers servers} of its URL. */
-  DirectDataSource(List<String> servers) {
-    this.servers = servers;
-  }
 
   /**
    * Makes new sessions switch to a role. The role is requested in the connection's startup options,
@@ -65,12 +60,13 @@ final class DirectDataSource extends PGSimpleDataSource {
 
   private Connection connect() throws SQLException {
     List<SQLException> failures = new ArrayList<>();
+    String[] hosts = getServerNames();
     int start = first;
     for (String kind : kindsOfServer()) {
-      for (int i = 0; i < servers.size(); i++) {
-        int index = (start + i) % servers.size();
+      for (int i = 0; i < hosts.length; i++) {
+        int index = (start + i) % hosts.length;
         try {
-          String url = getUrl() + servers.get(index) + "&targetServerType=" + kind;
+          String url = "%s%shost=%s&port=%s&targetServerType=%s".formatted(getUrl(), getUrl().contains("?") ? "&" : "?", URLEncoder.encode(hosts[index], StandardCharsets.UTF_8), getPortNumbers()[index], kind);
           Connection connection = DriverManager.getConnection(url, getUser(), getPassword());
           first = index;
           return connection;

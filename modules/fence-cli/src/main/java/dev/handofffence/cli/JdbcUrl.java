@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.postgresql.Driver;
 import org.postgresql.PGProperty;
 import picocli.CommandLine.ITypeConverter;
@@ -36,14 +35,8 @@ record JdbcUrl(String address, Map<String, String> parameters) {
     return get(PGProperty.SSL_MODE).or(() -> ssl.map(on -> "verify-full"));
   }
 
-  /** Returns the parameters that select each of the URL's servers, in their order. */
-  List<String> servers() {
-    String[] hosts = get(PGProperty.PG_HOST).orElse("").split(",", -1);
-    String[] ports = get(PGProperty.PG_PORT).orElse("").split(",", -1);
-    return IntStream.range(0, Math.min(hosts.length, ports.length))
-        .mapToObj(i ->
-            "&host=" + URLEncoder.encode(hosts[i], StandardCharsets.UTF_8) + "&port=" + ports[i])
-        .toList();
+  private boolean hasSeveralServers() {
+    return get(PGProperty.PG_HOST).orElse("").contains(",");
   }
 
   /**
@@ -51,13 +44,13 @@ record JdbcUrl(String address, Map<String, String> parameters) {
    * one connect timeout among all servers, so it must try them in random order.
    */
   boolean staysOnASilentServer() {
-    return servers().size() > 1
+    return hasSeveralServers()
         && !Boolean.parseBoolean(get(PGProperty.LOAD_BALANCE_HOSTS).orElse("false"));
   }
 
   /** Returns the URL with which an application finds the primary after a failover. */
   JdbcUrl forApplication() {
-    return servers().size() > 1
+    return hasSeveralServers()
         ? withDefault(PGProperty.TARGET_SERVER_TYPE, "primary")
             .with(PGProperty.LOAD_BALANCE_HOSTS, "true")
             .withDefault(PGProperty.CONNECT_TIMEOUT, "3")
