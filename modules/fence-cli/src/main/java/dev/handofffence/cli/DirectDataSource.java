@@ -66,7 +66,14 @@ final class DirectDataSource extends PGSimpleDataSource {
       for (int i = 0; i < hosts.length; i++) {
         int index = (start + i) % hosts.length;
         try {
-          String url = "%s%shost=%s&port=%s&targetServerType=%s".formatted(getUrl(), getUrl().contains("?") ? "&" : "?", URLEncoder.encode(hosts[index], StandardCharsets.UTF_8), getPortNumbers()[index], kind);
+          String url =
+              "%s%shost=%s&port=%s&targetServerType=%s"
+                  .formatted(
+                      getUrl(),
+                      getUrl().contains("?") ? "&" : "?",
+                      URLEncoder.encode(hosts[index], StandardCharsets.UTF_8),
+                      getPortNumbers()[index],
+                      kind);
           Connection connection = DriverManager.getConnection(url, getUser(), getPassword());
           first = index;
           return connection;
