@@ -83,7 +83,7 @@ class EncryptAfterRestoreTest {
 
   private void assertRefused() {
     assertThatThrownBy(() -> owner.encrypt(keys, AUDIT))
-        .hasMessageContainingAll("replay period", "--was-encrypted");
+        .hasMessageContainingAll("replay period", "restoreEncryption()");
     assertThat(owner.encryptionState()).isEqualTo(EncryptionState.OFF);
   }
 

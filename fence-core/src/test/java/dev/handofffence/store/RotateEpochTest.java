@@ -68,7 +68,7 @@ class RotateEpochTest {
     database.execute(history);
 
     assertThatThrownBy(() -> store.rotateEpoch(AuditInfo.reason("staging")))
-        .hasMessageContainingAll("DUR100", "web-1", "--force");
+        .hasMessageContainingAll("DUR100", "web-1", "forceEpochRotation()");
     assertThat(store.epoch()).contains(active);
     assertThat(store.forceEpochRotation(AuditInfo.reason("restored"), Duration.ofHours(1)))
         .isNotEqualTo(active);

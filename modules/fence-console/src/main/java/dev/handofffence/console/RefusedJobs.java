@@ -67,6 +67,10 @@ record RefusedJobs(PageContext context) {
               + " Record the outcome, or select the checkbox that retries a canceled job.";
       case WORK_BLOCKED ->
           problem.message() + " Open the job to see which earlier job it waits for.";
+      case RELEASE_REQUIRED ->
+          problem.message()
+              + " Run fence settlement apply --release with the provider's record, or fence failover release --no-record if there is none."
+              + " Without a record, resolve each finished job on its own page.";
       default -> problem.message() + " " + problem.fix();
     };
   }

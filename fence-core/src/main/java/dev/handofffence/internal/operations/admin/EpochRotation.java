@@ -76,7 +76,7 @@ final class EpochRotation {
       throw Arguments.invalid(
           ("Workers are connected to the database %s, such as %s."
                   + " A rotation would stop them and every enqueue. If this is the right database, stop them first,"
-                  + " or use --force (forceEpochRotation() in Java)")
+                  + " or use forceEpochRotation()")
               .formatted(connection.getCatalog(), workers.get(0)));
     }
   }
