@@ -3,6 +3,7 @@ package dev.handofffence.stripe;
 import static java.util.Objects.requireNonNull;
 
 import com.google.errorprone.annotations.CheckReturnValue;
+import dev.handofffence.Amount;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.Provisional;
@@ -13,9 +14,11 @@ import dev.handofffence.operator.SettlementAdmin;
 import dev.handofffence.operator.SettlementResult;
 import dev.handofffence.operator.WorkOperator;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Locale;
 
 /**
  * Checks the jobs of one Stripe account against its itemized balance report. Rows that none of
@@ -70,6 +73,23 @@ public sealed interface StripeSettlements permits DefaultStripeSettlements {
    */
   static List<String> columns() {
     return ItemizedReport.COLUMNS;
+  }
+
+  /**
+   * Converts the amount of a request to Stripe, so that a contract can declare it. Unlike ISO 4217,
+   * Stripe counts ISK and UGX in hundredths, and MGA in whole units.
+   *
+   * @param amount the number that is sent to Stripe
+   * @param currency an ISO 4217 code, in any letter case
+   * @return the amount that Stripe's report shows
+   * @throws dev.handofffence.FenceException if the currency is unknown
+   */
+  static Amount amount(long amount, String currency) {
+    return switch (currency.toUpperCase(Locale.ROOT)) {
+      case "ISK", "UGX" -> Amount.of(BigDecimal.valueOf(amount, 2), currency);
+      case "MGA" -> Amount.of(BigDecimal.valueOf(amount), currency);
+      default -> Amount.ofMinorUnits(amount, currency);
+    };
   }
 
   /**
