@@ -40,6 +40,6 @@ class HostClientsTest {
     assertThat(inherited)
         .filteredOn(
             each -> each.matches(".*: (httpclient|httpcore|jetty|reactor-netty|okhttp|feign).*"))
-        .containsExactly("fence-stripe: okhttp");
+        .containsExactly("fence-stripe: okhttp-jvm");
   }
 }
