@@ -34,10 +34,11 @@ class PrepareReleaseTest {
   @BeforeEach
   void copyFiles(@TempDir Path folder) throws IOException {
     copy = folder;
-    for (String suffix : List.of(".md", "pom.xml", "prepare-release")) {
-      for (Path file : SourceFiles.in(REPOSITORY, suffix)) {
-        originals.add(new Page(REPOSITORY.relativize(file).toString(), Files.readString(file)));
-      }
+    List<Path> files = new ArrayList<>(SourceFiles.in(REPOSITORY, ".md"));
+    files.addAll(SourceFiles.in(REPOSITORY, "pom.xml"));
+    files.add(REPOSITORY.resolve(SCRIPT));
+    for (Path file : files) {
+      originals.add(new Page(REPOSITORY.relativize(file).toString(), Files.readString(file)));
     }
     for (Page page : originals) {
       Path file = copy.resolve(page.name());
