@@ -64,6 +64,7 @@ final class FailedJobs {
             urgency
                 .latest(name)
                 .flatMap(latest -> finding(name, jobs, latest))
+                .or(() -> neverTried(name, jobs))
                 .ifPresent(finding -> warnings.add(warning(name, jobs, finding))));
     return warnings;
   }
@@ -87,6 +88,19 @@ final class FailedJobs {
             && !urgency.hasStopped(latest.lastDeclineAt(), latest.lastSuccessAt());
     return Optional.of(Html.of("Nearly all of the latest <b>{}</b> jobs have failed.", name))
         .filter(_ -> isNearlyAll);
+  }
+
+  /** The statistics of attempts miss jobs that, for example, reach their deadline in the queue. */
+  private Optional<Html> neverTried(String name, List<WorkView> jobs) {
+    Instant lastSuccess =
+        urgency.latest(name).flatMap(LatestAttempts::lastSuccessAt).orElse(Instant.EPOCH);
+    List<WorkView> untried =
+        jobs.stream()
+            .filter(job -> job.lastAttempt() == 0 && job.changedAt().isAfter(lastSuccess))
+            .toList();
+    return Optional.of(
+            Html.of("Jobs of <b>{}</b> have failed without an attempt{}.", name, cause(untried)))
+        .filter(_ -> untried.size() >= MIN_FAILURES);
   }
 
   private static Optional<Html> cause(List<WorkView> jobs) {

@@ -5,6 +5,7 @@ import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.FailingCall;
 import dev.handofffence.operator.FailoverView;
 import dev.handofffence.operator.FlowTarget;
+import dev.handofffence.operator.FlowWait;
 import dev.handofffence.operator.PauseView;
 import dev.handofffence.operator.ProviderView;
 import dev.handofffence.operator.ScheduleView;
@@ -14,6 +15,7 @@ import dev.handofffence.tools.ConflictGroups;
 import dev.handofffence.tools.WorkCount;
 import dev.handofffence.tools.WorkStatistics;
 import dev.handofffence.tools.WorkStatistics.LateRejections;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -66,6 +68,7 @@ final class OverviewAlerts {
     addLateRejections();
     addLongAttempts();
     addSchedules();
+    addThrottledProviders();
     addPauses();
     return urgent.isEmpty() && failures.isEmpty() && notes.isEmpty()
         ? allClear()
@@ -317,6 +320,25 @@ final class OverviewAlerts {
             "Jobs are not being enqueued, because a schedule is " + Labels.lower(status),
             context.link(SchedulesPage.PATH + "?status=" + Labels.lower(status), "Show schedules"));
       }
+    }
+  }
+
+  /** A provider's short waits are routine. */
+  private void addThrottledProviders() {
+    for (ProviderView provider : urgency.providers()) {
+      provider
+          .waiting()
+          .filter(wait ->
+              wait.reason() == FlowWait.Reason.THROTTLED && concernsContract(provider.target()))
+          .flatMap(FlowWait::until)
+          .filter(statistics.readAt().plus(Duration.ofMinutes(1))::isBefore)
+          .ifPresent(until ->
+              addNote(
+                  Html.of(
+                      "{} has asked to wait until {}",
+                      ProvidersPage.name(provider.target()),
+                      Labels.timestamp(until)),
+                  context.link("/providers", "Show providers")));
     }
   }
 

@@ -4,12 +4,14 @@ import static dev.handofffence.console.ConsoleFixture.CHARGE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Outcome;
+import dev.handofffence.Provider;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.WorkFilter;
 import java.time.Duration;
+import java.time.Instant;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -130,6 +132,44 @@ class OverviewIncidentsTest {
     }
 
     assertThat(overview()).contains("rejected or reversed a whole series").doesNotContain(CALM);
+  }
+
+  @Test
+  void jobsThatExpireInTheQueue_ruleOutTheAllClear() {
+    for (int i = 0; i < 6; i++) {
+      console
+          .queue()
+          .enqueueAndCommit(
+              CHARGE.request("order-" + i, "").deadline(Instant.now().plus(Duration.ofHours(1))));
+    }
+    console.sql(
+        "UPDATE durable.work SET deadline_at = now(); UPDATE durable.dispatch SET deadline_at = now()");
+    console.runDue(CHARGE, Outcome.applied("ok"));
+    assertThat(overview())
+        .contains("<b>6</b> Failed", "failed without an attempt")
+        .doesNotContain(CALM);
+
+    console.runMany(CHARGE, "paid-", 1, Outcome.applied("ok"));
+    assertThat(overview()).contains(CALM);
+  }
+
+  @Test
+  void longWaitThatTheProviderAsksFor_rulesOutTheAllClear() {
+    var contract = CHARGE.provider(Provider.named("bank"));
+    console.runMany(contract, "order-", 1, WorkExit.throttled("http_429", Duration.ofMinutes(10)));
+    assertThat(overview()).contains("Provider bank has asked to wait until").doesNotContain(CALM);
+
+    console.operator().flow().resume(FlowTarget.ofProvider("bank"), AUDIT);
+    assertThat(overview()).contains(CALM);
+  }
+
+  @Test
+  void blockedJobs_areCounted() {
+    assertThat(overview()).doesNotContain("Blocked");
+    console.queue().enqueueAndCommit(CHARGE.request("first", "").orderingKey("alice"));
+    console.queue().enqueueAndCommit(CHARGE.request("second", "").orderingKey("alice"));
+
+    assertThat(overview()).contains("<b>1</b> Blocked", "<b>1</b> Queued");
   }
 
   private void startOutage() {
