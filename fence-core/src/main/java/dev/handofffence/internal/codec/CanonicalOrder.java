@@ -3,6 +3,7 @@ package dev.handofffence.internal.codec;
 import static java.util.Comparator.comparing;
 
 import java.util.Collection;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +18,27 @@ import java.util.function.Function;
  * @param json serializes an element or key deterministically
  */
 record CanonicalOrder(Function<Object, String> json) {
+
+  /** Each level of sets writes its content once more, so this bounds the cost of a byte. */
+  private static final int MAX_NESTING = 32;
+
+  /** Is bound while the outermost value is written. */
+  private static final ScopedValue<Keys> KEYS = ScopedValue.newInstance();
+
+  /**
+   * The sort keys of the values within a set. An element is written once for its key and once for
+   * the payload. If it then computed the keys of its own sets again, each level would double the
+   * time.
+   */
+  private static final class Keys {
+    final IdentityHashMap<Object, String> known = new IdentityHashMap<>(4);
+    int nesting;
+  }
+
+  /** Writes a value, and meanwhile remembers the sort keys of its parts. */
+  static <R> R rememberingKeys(ScopedValue.CallableOp<R, RuntimeException> writing) {
+    return KEYS.isBound() ? writing.call() : ScopedValue.where(KEYS, new Keys()).call(writing);
+  }
 
   private record Entry<T>(String sortKey, T value) {}
 
@@ -45,6 +67,20 @@ record CanonicalOrder(Function<Object, String> json) {
    * string "1".
    */
   private String sortKey(Object value) {
-    return value instanceof String string ? string : '\0' + json.apply(value);
+    if (value instanceof String string) {
+      return string;
+    }
+    Keys keys = KEYS.get();
+    String key = keys.known.get(value);
+    if (key == null) {
+      if (++keys.nesting > MAX_NESTING) {
+        throw new UnsupportedValueException(
+            "sets are nested more than " + MAX_NESTING + " deep, so use lists");
+      }
+      key = '\0' + json.apply(value);
+      keys.nesting--;
+      keys.known.put(value, key);
+    }
+    return key;
   }
 }

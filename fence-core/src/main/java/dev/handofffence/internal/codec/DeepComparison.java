@@ -4,6 +4,7 @@ import java.lang.reflect.Member;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.AbstractMap.SimpleEntry;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
@@ -32,6 +33,9 @@ final class DeepComparison {
    * cycles.
    */
   private final IdentityHashMap<Object, Object> ancestors = new IdentityHashMap<>(4);
+
+  /** The results of {@link #hash}. It is 0 for a value that is being hashed or compared. */
+  private final IdentityHashMap<Object, Long> hashes = new IdentityHashMap<>(4);
 
   DeepComparison(PayloadFields fields) {
     this.fields = fields;
@@ -146,20 +150,45 @@ final class DeepComparison {
 
   /**
    * Compares two collections regardless of order. The copy of each element is found by hash lookup,
-   * or by a linear search if the element has no usable {@code equals} method.
+   * or by its {@linkplain #hash content} if the element has no usable {@code equals} method.
    */
   private @Nullable String compareUnordered(Collection<?> values, Collection<?> copies)
       throws ReflectiveOperationException {
     if (values.size() != copies.size()) {
       return CHANGED;
     }
-    Map<Object, Object> unmatched = new HashMap<>();
-    copies.forEach(copy -> unmatched.put(key(copy), copy));
+    Map<@Nullable Object, @Nullable Object> byKey = new HashMap<>();
+    copies.forEach(copy -> byKey.put(key(copy), copy));
+    List<@Nullable Object> unequal = new ArrayList<>();
     for (Object value : values) {
-      String difference =
-          unmatched.containsKey(key(value))
-              ? difference(value, unmatched.remove(key(value)))
-              : removeMatch(value, unmatched.values().iterator());
+      if (byKey.containsKey(key(value))) {
+        String difference = difference(value, byKey.remove(key(value)));
+        if (difference != null) {
+          return "[]" + difference;
+        }
+      } else {
+        unequal.add(value);
+      }
+    }
+    if (unequal.size() != byKey.size()) {
+      return CHANGED;
+    }
+    return unequal.isEmpty() ? null : compareByContent(unequal, byKey.values());
+  }
+
+  private @Nullable String compareByContent(Collection<?> values, Collection<?> copies)
+      throws ReflectiveOperationException {
+    // An element may refer back to its parent, and through that to all other elements.
+    ancestors.forEach((value, copy) -> {
+      hashes.put(value, 0L);
+      hashes.put(copy, 0L);
+    });
+    Unmatched unmatched = new Unmatched();
+    for (Object copy : copies) {
+      unmatched.add(hash(copy), copy);
+    }
+    for (Object value : values) {
+      String difference = unmatched.remove(hash(value), copy -> difference(value, copy));
       if (difference != null) {
         return "[]" + difference;
       }
@@ -167,20 +196,59 @@ final class DeepComparison {
     return null;
   }
 
-  /** Removes the first candidate that matches the value. Returns a difference if none matches. */
-  private @Nullable String removeMatch(Object value, Iterator<?> candidates)
-      throws ReflectiveOperationException {
-    String difference = CHANGED;
-    while (difference != null && candidates.hasNext()) {
-      difference = difference(value, candidates.next());
-    }
-    if (difference == null) {
-      candidates.remove();
-    }
-    return difference;
+  private static @Nullable Object key(@Nullable Object element) {
+    return element instanceof Map.Entry<?, ?> entry ? entry.getKey() : element;
   }
 
-  private static Object key(Object element) {
-    return element instanceof Map.Entry<?, ?> entry ? entry.getKey() : element;
+  /** Returns a hash of what {@link #difference} compares. */
+  private long hash(@Nullable Object value) throws ReflectiveOperationException {
+    if (value == null) {
+      return 0;
+    }
+    Long known = hashes.putIfAbsent(value, 0L);
+    if (known != null) {
+      return known;
+    }
+    long hash = comparisonType(value).hashCode();
+    if (value instanceof Map || value instanceof Set) {
+      for (Object element : value instanceof Map<?, ?> map ? entries(map) : (Set<?>) value) {
+        hash += hash(element);
+      }
+    } else {
+      for (Object part : parts(value)) {
+        hash = Unmatched.mix(hash) + hash(part);
+      }
+      if (value instanceof Enum || PayloadFields.isJdk(value.getClass())) {
+        hash += isContainer(value) ? 0 : Arrays.deepHashCode(new Object[] {value});
+      }
+    }
+    hash = Unmatched.mix(hash);
+    hashes.put(value, hash);
+    return hash;
+  }
+
+  private static boolean isContainer(Object value) {
+    return value instanceof Collection
+        || value instanceof Object[]
+        || value instanceof Optional
+        || value instanceof Map.Entry;
+  }
+
+  /** Returns the elements or the field values of anything but a set or a map. */
+  private Collection<?> parts(Object value) throws ReflectiveOperationException {
+    return switch (value) {
+      case Collection<?> elements -> elements;
+      case Object[] array -> Arrays.asList(array);
+      case Optional<?> optional -> optional.stream().toList();
+      case Map.Entry<?, ?> entry -> Arrays.asList(entry.getKey(), entry.getValue());
+      case Enum<?> _ -> List.of();
+      default -> {
+        List<@Nullable Object> values = new ArrayList<>();
+        for (Member member : fields.of(value.getClass())) {
+          values.add(PayloadFields.valueOf(member, value));
+        }
+        yield values;
+      }
+    };
   }
 }

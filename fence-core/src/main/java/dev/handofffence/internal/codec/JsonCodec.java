@@ -145,7 +145,7 @@ final class JsonCodec<T> {
 
   /** Serializes a value of any type. */
   String json(Object value) {
-    return mapper.writeValueAsString(value);
+    return CanonicalOrder.rememberingKeys(() -> mapper.writeValueAsString(value));
   }
 
   /**
@@ -240,7 +240,7 @@ final class JsonCodec<T> {
   }
 
   byte[] encode(T value) {
-    return mapper.writeValueAsBytes(value);
+    return CanonicalOrder.rememberingKeys(() -> mapper.writeValueAsBytes(value));
   }
 
   T decode(byte[] bytes) {
@@ -271,7 +271,10 @@ final class JsonCodec<T> {
             return super.writeEndObject();
           }
         }) {
-      mapper.writeValue(generator, value);
+      CanonicalOrder.rememberingKeys(() -> {
+        mapper.writeValue(generator, value);
+        return generator;
+      });
     }
     return bytes.toByteArray();
   }

@@ -1,17 +1,17 @@
 package dev.handofffence.internal.codec;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.codec.JsonCodec.PropertyRules;
 import java.math.BigDecimal;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
-import java.util.Iterator;
-import java.util.LinkedList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
+import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -116,10 +116,7 @@ final class ReadingCheck<T> {
         copy.get(JsonCodec.CLASS_PROPERTY) instanceof String name
             ? classes.getOrDefault(name, Map.class)
             : Map.class;
-    PropertyRules declared =
-        Map.class.isAssignableFrom(owner) || PayloadFields.isJdk(owner)
-            ? PropertyRules.NONE
-            : rules.computeIfAbsent(owner, json::rules);
+    PropertyRules declared = rules(owner);
     for (Map.Entry<?, ?> member : stored.entrySet()) {
       String storedName = member.getKey().toString();
       String name = declared.aliases().getOrDefault(storedName, storedName);
@@ -132,20 +129,32 @@ final class ReadingCheck<T> {
     return null;
   }
 
+  private PropertyRules rules(Class<?> owner) {
+    return Map.class.isAssignableFrom(owner) || PayloadFields.isJdk(owner)
+        ? PropertyRules.NONE
+        : rules.computeIfAbsent(owner, json::rules);
+  }
+
   /**
    * Requires the stored order, except between two sets. A set is sorted by the JSON of its
    * elements, which an alias or an ignored property changes.
    */
+  @SuppressWarnings("ReferenceEquality") // a pair is known by identity
   private @Nullable Difference compareElements(List<?> stored, List<?> copy) {
-    Iterator<?> copies = copy.iterator();
-    for (Object element : stored) {
-      Difference difference = compare(element, copies.next());
+    for (int i = 0; i < stored.size(); i++) {
+      Object element = stored.get(i);
+      Object tried = copy.get(i);
+      Difference difference = compare(element, tried);
       if (difference == null) {
         continue;
-      } else if (isSortedLikeASet(stored) && isSortedLikeASet(copy)) {
-        return compareUnordered(stored, copy);
       }
-      boolean hasMoved = copy.stream().anyMatch(other -> compare(element, other) == null);
+      // No pair is compared twice, because each level of nesting would then double the time.
+      if (isSortedLikeASet(stored) && isSortedLikeASet(copy)) {
+        return compareUnordered(
+            stored.subList(i, stored.size()), copy.subList(i, copy.size()), difference);
+      }
+      boolean hasMoved =
+          copy.stream().anyMatch(other -> other != tried && compare(element, other) == null);
       return hasMoved ? new Difference("", Kind.REORDERED) : difference.under("[]");
     }
     return null;
@@ -153,39 +162,100 @@ final class ReadingCheck<T> {
 
   /** Whether the elements are in the {@link CanonicalOrder}, as those of every stored set are. */
   private boolean isSortedLikeASet(List<?> elements) {
-    List<String> texts = elements.stream().map(this::text).toList();
+    if (elements.size() < 2) {
+      return true;
+    }
+    List<String> texts =
+        elements.stream().map(each -> write(each, new StringBuilder()).toString()).toList();
     return IntStream.range(1, texts.size())
         .allMatch(i -> texts.get(i - 1).compareTo(texts.get(i)) <= 0);
   }
 
-  /** Returns the JSON from which a tree was parsed. The codec would sort its members. */
-  private String text(@Nullable Object tree) {
+  /** Appends the JSON from which a tree was parsed. The codec would sort its members. */
+  @CanIgnoreReturnValue
+  private StringBuilder write(@Nullable Object tree, StringBuilder text) {
+    String separator = "";
     if (tree instanceof Map<?, ?> members) {
-      return members.entrySet().stream()
-          .filter(member -> !member.getKey().equals(JsonCodec.CLASS_PROPERTY))
-          .map(member -> text(member.getKey()) + ":" + text(member.getValue()))
-          .collect(Collectors.joining(",", "{", "}"));
+      text.append('{');
+      for (Map.Entry<?, ?> member : members.entrySet()) {
+        if (!member.getKey().equals(JsonCodec.CLASS_PROPERTY)) {
+          write(member.getValue(), write(member.getKey(), text.append(separator)).append(':'));
+          separator = ",";
+        }
+      }
+      return text.append('}');
     } else if (tree instanceof List<?> elements) {
-      return elements.stream().map(this::text).collect(Collectors.joining(",", "[", "]"));
+      text.append('[');
+      for (Object element : elements) {
+        write(element, text.append(separator));
+        separator = ",";
+      }
+      return text.append(']');
     }
-    return tree instanceof String ? json.json(tree) : String.valueOf(tree);
+    return text.append(tree instanceof String ? json.json(tree) : tree);
   }
 
-  @SuppressWarnings("JdkObsolete") // elements are removed while iterating, mostly at the front
-  private @Nullable Difference compareUnordered(List<?> stored, List<?> copy) {
-    List<?> unmatched = new LinkedList<>(copy);
-    for (Object element : stored) {
-      Iterator<?> candidates = unmatched.iterator();
-      Difference first = compare(element, candidates.next());
-      boolean isFound = first == null;
-      while (!isFound && candidates.hasNext()) {
-        isFound = compare(element, candidates.next()) == null;
+  /**
+   * Finds the copy of each stored element by a hash of its scalars. The hash leaves out a scalar
+   * that is not equally frequent in both sets, such as an ignored property or a new default.
+   *
+   * @param ofFirst the difference between the first elements, which is known
+   */
+  @SuppressWarnings("ReferenceEquality") // a pair is known by identity
+  private @Nullable Difference compareUnordered(List<?> stored, List<?> copy, Difference ofFirst) {
+    if (stored.size() == 1) {
+      return ofFirst.under("[]");
+    }
+    Map<String, String> aliases = new HashMap<>();
+    classes.values().forEach(type -> aliases.putAll(rules(type).aliases()));
+    List<List<Long>> ofStored = stored.stream().map(each -> scalars(each, aliases)).toList();
+    List<List<Long>> ofCopy = copy.stream().map(each -> scalars(each, aliases)).toList();
+    Map<Long, Integer> surplus = new HashMap<>();
+    ofStored.forEach(all -> all.forEach(each -> surplus.merge(each, 1, Integer::sum)));
+    ofCopy.forEach(all -> all.forEach(each -> surplus.merge(each, -1, Integer::sum)));
+    ToLongFunction<List<Long>> hash =
+        all -> all.stream().mapToLong(each -> surplus.getOrDefault(each, 0) == 0 ? each : 0).sum();
+
+    Unmatched unmatched = new Unmatched();
+    for (int i = 0; i < copy.size(); i++) {
+      unmatched.add(hash.applyAsLong(ofCopy.get(i)), copy.get(i));
+    }
+    for (int i = 0; i < stored.size(); i++) {
+      Object element = stored.get(i);
+      boolean isFirst = i == 0;
+      Difference difference =
+          unmatched.remove(
+              hash.applyAsLong(ofStored.get(i)),
+              other -> isFirst && other == copy.getFirst() ? ofFirst : compare(element, other));
+      if (difference != null) {
+        return difference.under("[]");
       }
-      if (first != null && !isFound) {
-        return first.under("[]");
-      }
-      candidates.remove();
     }
     return null;
+  }
+
+  /** Returns a hash of each scalar in a tree, which covers the current names on its path. */
+  private static List<Long> scalars(@Nullable Object tree, Map<String, String> aliases) {
+    List<Long> found = new ArrayList<>();
+    addScalars(tree, 1, aliases, found);
+    return found;
+  }
+
+  private static void addScalars(
+      @Nullable Object tree, long path, Map<String, String> aliases, List<Long> found) {
+    switch (tree) {
+      case null -> {}
+      case Map<?, ?> members ->
+          members.forEach((name, value) -> {
+            int step = aliases.getOrDefault(name.toString(), name.toString()).hashCode();
+            addScalars(value, Unmatched.mix(path + step), aliases, found);
+          });
+      case List<?> elements -> elements.forEach(each -> addScalars(each, path, aliases, found));
+      case Number number -> { // 19.90 equals 19.9, and a double alone would round long IDs
+        long low = number instanceof Long ? number.longValue() : 0;
+        found.add(Unmatched.mix(Unmatched.mix(path + low) + Double.hashCode(number.doubleValue())));
+      }
+      default -> found.add(Unmatched.mix(path + tree.hashCode()));
+    }
   }
 }
