@@ -78,6 +78,22 @@ final class ServerSql {
             name(role), name(database));
   }
 
+  /** Lets a role use whatever the owner creates in this database from now on. */
+  static void grantFutureObjects(DataSource database, String owner, String role) {
+    dsl(database)
+        .execute(
+            """
+            alter default privileges for role {0} grant usage on schemas to {1};
+            alter default privileges for role {0} grant all on tables to {1};
+            alter default privileges for role {0} grant all on sequences to {1}
+            """,
+            name(owner), name(role));
+  }
+
+  static void grantMembership(DataSource superuser, String role, String member) {
+    dsl(superuser).execute("grant {0} to {1}", name(role), name(member));
+  }
+
   static void dropDatabase(DataSource superuser, String database) {
     dsl(superuser).execute("drop database if exists {0} with (force)", name(database));
   }
