@@ -1,5 +1,6 @@
 package dev.handofffence.internal.codec;
 
+import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.io.Serial;
 import java.lang.annotation.Annotation;
@@ -97,6 +98,21 @@ final class PayloadIntrospector extends JacksonAnnotationIntrospector {
   public @Nullable PropertyName findRenameByField(
       MapperConfig<?> config, AnnotatedField field, PropertyName name) {
     return name.hasSimpleName(field.getName()) ? null : PropertyName.construct(field.getName());
+  }
+
+  /**
+   * Reads the shape {@code NUMBER_INT} as milliseconds, unless the format says otherwise. Jackson
+   * 3.3 has stored such values, and Jackson 3.1 would silently read them in another unit.
+   */
+  @Override
+  public JsonFormat.@Nullable Value findFormat(MapperConfig<?> config, Annotated annotated) {
+    JsonFormat.Value format = super.findFormat(config, annotated);
+    var nanoseconds = JsonFormat.Feature.READ_DATE_TIMESTAMPS_AS_NANOSECONDS;
+    return format != null
+            && format.getShape() == JsonFormat.Shape.NUMBER_INT
+            && format.getFeature(nanoseconds) == null
+        ? format.withoutFeature(nanoseconds)
+        : format;
   }
 
   @Override
