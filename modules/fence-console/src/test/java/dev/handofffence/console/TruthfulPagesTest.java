@@ -47,7 +47,7 @@ class TruthfulPagesTest {
         .runOnce(5, Duration.ofMinutes(5));
     console.sql("UPDATE durable.provider_state SET open_until = open_until + interval '1 hour'");
 
-    assertThat(console.open("/").click("7 further jobs are").keys()).hasSize(7);
+    assertThat(console.open("/").click("7 jobs are queued").keys()).hasSize(7);
   }
 
   @Test
@@ -60,7 +60,7 @@ class TruthfulPagesTest {
     console.runDue(once, WorkExit.retryBeforeEffect("http_503"));
     Screen overview = console.open("/");
     assertThat(overview.text())
-        .contains("Nearly all charge-card jobs fail: 6")
+        .contains("The latest charge-card jobs have all failed", "6 failed in the last hour")
         .doesNotContain("No job needs attention");
     assertThat(overview.click("6 Failed, last hour").keys()).hasSize(6);
 
@@ -220,8 +220,9 @@ class TruthfulPagesTest {
     Screen page = console.open("/providers").keep();
 
     assertThat(
-            page.press("Set limit", "jobs", "provider:bank", "rate", "300", "seconds", "60").text())
-        .contains("removes the limit of 2 concurrent jobs", "Current limit " + limit)
+            page.press("Set limit", "jobs", "provider:bank", "concurrency", "0", "rate", "0")
+                .text())
+        .contains("removes all limits", "Current limit 2 concurrent, 600 per minute")
         .doesNotContain("raises");
     assertThat(
             page.press(
@@ -235,7 +236,7 @@ class TruthfulPagesTest {
                     "seconds",
                     "1")
                 .text())
-        .contains("raises the rate by 2,900%")
+        .contains("raises the rate from 600 per minute to 300 per second")
         .doesNotContain("removes");
   }
 
