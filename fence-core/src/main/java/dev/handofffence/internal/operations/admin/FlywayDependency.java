@@ -25,7 +25,7 @@ final class FlywayDependency {
     if (version != null) { // not a public API, but every version that is too old has it
       Dependencies.requireFlyway(read(version).strip());
     }
-    load(POSTGRES);
+    Class<?> postgres = load(POSTGRES);
 
     // flyway-core and flyway-database-postgresql each list their plugins in a file of this name. If
     // an application is shaded into one jar, only one of the two files is kept by default.
@@ -42,8 +42,8 @@ final class FlywayDependency {
               + " maven-shade-plugin, or mergeServiceFiles() with Gradle's Shadow plugin.");
     }
 
-    // Flyway's jar declares no module name, so the module descriptor cannot safely require it.
-    FlywayDependency.class.getModule().addReads(flyway.getModule());
+    // Flyway's jars declare no module names, so the module descriptor cannot safely require them.
+    FlywayDependency.class.getModule().addReads(flyway.getModule()).addReads(postgres.getModule());
   }
 
   private static Class<?> load(String name) {
