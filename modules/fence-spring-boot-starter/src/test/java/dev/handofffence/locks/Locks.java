@@ -4,7 +4,7 @@ import static jakarta.persistence.LockModeType.PESSIMISTIC_READ;
 import static jakarta.persistence.LockModeType.PESSIMISTIC_WRITE;
 
 import jakarta.persistence.EntityManager;
-import jakarta.persistence.Query;
+import jakarta.persistence.TypedQuery;
 
 /**
  * Locks rows with queries that select only an ID. Hibernate can omit or delay the lock of a query
@@ -31,9 +31,10 @@ public record Locks(EntityManager entities) {
     return entity;
   }
 
-  private Query ids(Class<?> type, String condition, Object... arguments) {
-    Query query =
-        entities.createQuery("select id(e) from " + type.getName() + " e where " + condition);
+  private TypedQuery<Object> ids(Class<?> type, String condition, Object... arguments) {
+    TypedQuery<Object> query =
+        entities.createQuery(
+            "select id(e) from " + type.getName() + " e where " + condition, Object.class);
     for (int i = 0; i < arguments.length; i++) {
       query.setParameter(i + 1, arguments[i]);
     }
