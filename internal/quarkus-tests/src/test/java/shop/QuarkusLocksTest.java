@@ -53,4 +53,10 @@ class QuarkusLocksTest extends JpaLockChecks {
   protected void inTransaction(Runnable action) {
     QuarkusTransaction.requiringNew().run(action);
   }
+
+  /** The Hibernate of Quarkus refuses the query, so the handoff fails. */
+  @Override
+  protected String[] reportOfAJoin() {
+    return new String[] {"handoff_failed", "cannot acquire all requested locks"};
+  }
 }
