@@ -139,6 +139,21 @@ class SparedJobsTest {
     assertThat(shop.state("later")).isEqualTo(SUCCEEDED);
   }
 
+  /** The review of a job in a disabled scope cancels it, unless it has a loss. */
+  @Test
+  void reviewThatPrecedesTheDisablingOfItsJob_holdsIt() {
+    shop.enqueue("later", request -> request.delay(DELAY));
+    shop.disconnectStandby();
+    shop.failOver();
+    shop.store.database.execute(
+        "UPDATE durable.scope SET disabled_at = now(), disabled_by = 'owner', disable_reason = 'closed'");
+
+    shop.run();
+
+    assertThat(shop.state("later")).isEqualTo(SUSPENDED);
+    assertShown("later", Effect.UNKNOWN);
+  }
+
   private void assertShown(String order, Effect effect) {
     assertThat(shop.effect(order)).isEqualTo(effect);
     assertThat(shop.status(order, "effect")).isEqualTo(effect.name());

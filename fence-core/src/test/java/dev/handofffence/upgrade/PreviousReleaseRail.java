@@ -42,6 +42,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -108,8 +110,9 @@ class PreviousReleaseRail {
     }
   }
 
-  @Test
-  void futurePayoutsThatWerePaidInLostCommits_areHeldFromThePreviousLibraryToo() {
+  @ParameterizedTest(name = "reviewed by {0}, run by {1}")
+  @CsvSource({"PREVIOUS, PREVIOUS", "PREVIOUS, CURRENT", "CURRENT, PREVIOUS"})
+  void futurePayoutsThatWerePaidInLostCommits_areHeld(Library reviewer, Library runner) {
     List<String> payouts =
         Stream.of("due", "moved", "canceled", "retried").map("payout-future-"::concat).toList();
     Shop.install(url, /* isEncrypted= */ false);
@@ -122,11 +125,11 @@ class PreviousReleaseRail {
       db.execute("UPDATE durable.dispatch SET horizon = now() - interval '1 day'");
       db.execute("UPDATE durable.server SET timeline = 0");
 
-      runPrevious("run", "move=" + payouts.get(1), "cancel=" + payouts.get(2));
+      take(reviewer, shop, "run", "move=" + payouts.get(1), "cancel=" + payouts.get(2));
       db.execute(
           "UPDATE durable.dispatch SET due_at = now(), not_before = now() WHERE work_id = ?",
           shop.queue.find(Shop.PAYOUT, payouts.get(0)).orElseThrow().workId());
-      runPrevious("cancel=" + payouts.get(3), "retry=" + payouts.get(3), "run", "run", "run");
+      take(runner, shop, "cancel=" + payouts.get(3), "retry=" + payouts.get(3), "run", "run", "run");
 
       assertThat(count("SELECT count(*) FROM books")).isEqualTo(payouts.size());
       assertThat(db.fetchValues("SELECT effect FROM callbacks").toString()).isEqualTo("[UNKNOWN]");
@@ -138,8 +141,40 @@ class PreviousReleaseRail {
     }
   }
 
-  private void runPrevious(String... steps) {
-    assertThat(linesOf(previous(ShopSteps.class, url, String.join(",", steps)))).isEmpty();
+  /** Both libraries must tell the trigger's request for a review from that for a new job. */
+  @ParameterizedTest
+  @EnumSource
+  void sparedCharge_getsNoLossForAnAcknowledgedFailover(Library reviewer) {
+    Shop.install(url, /* isEncrypted= */ false);
+    try (Shop shop = new Shop(url, /* isEncrypted= */ false)) {
+      shop.queue.enqueueAndCommit(Shop.request(Shop.CHARGE, "charge-future"));
+      db.execute("UPDATE durable.dispatch SET horizon = now() - interval '1 day'");
+      db.execute("UPDATE durable.server SET timeline = 0");
+      ShopSteps.take(shop, "run");
+      shop.operator.failovers().acknowledge(1, Shop.AUDIT);
+      db.execute("UPDATE durable.server SET timeline = 0");
+      ShopSteps.take(shop, "run");
+      db.execute("UPDATE durable.dispatch SET due_at = now(), not_before = now()");
+      db.execute("SELECT durable.promote_jobs(1)");
+
+      take(reviewer, shop, "run");
+
+      assertThat(db.fetchValues("SELECT failover_id FROM durable.outcome")).hasToString("[2]");
+      assertThat(count("SELECT count(*) FROM books")).isOne();
+    }
+  }
+
+  enum Library {
+    PREVIOUS,
+    CURRENT
+  }
+
+  private void take(Library library, Shop shop, String... steps) {
+    String list = String.join(",", steps);
+    switch (library) {
+      case PREVIOUS -> assertThat(linesOf(previous(ShopSteps.class, url, list))).isEmpty();
+      case CURRENT -> ShopSteps.take(shop, list);
+    }
   }
 
   @ParameterizedTest(name = "encrypted: {0}")
