@@ -34,7 +34,8 @@ select
   found.enqueue_failover_no,
   found.blocked,
   found.ordering_position,
-  found.ordering_key
+  found.ordering_key,
+  found.was_spared
 from
   unnest(cast(
     :job_scope_key
@@ -79,7 +80,8 @@ from
       durable.dispatch.enqueue_failover_no,
       durable.dispatch.blocked,
       durable.dispatch.ordering_position,
-      durable.dispatch.ordering_key
+      durable.dispatch.ordering_key,
+      durable.dispatch.was_spared
     from durable.dispatch
     where (
       durable.dispatch.scope_key = job.scope_key

@@ -129,7 +129,8 @@ class PreviousReleaseRail {
       db.execute(
           "UPDATE durable.dispatch SET due_at = now(), not_before = now() WHERE work_id = ?",
           shop.queue.find(Shop.PAYOUT, payouts.get(0)).orElseThrow().workId());
-      take(runner, shop, "cancel=" + payouts.get(3), "retry=" + payouts.get(3), "run", "run", "run");
+      take(
+          runner, shop, "cancel=" + payouts.get(3), "retry=" + payouts.get(3), "run", "run", "run");
 
       assertThat(count("SELECT count(*) FROM books")).isEqualTo(payouts.size());
       assertThat(db.fetchValues("SELECT effect FROM callbacks").toString()).isEqualTo("[UNKNOWN]");
