@@ -35,7 +35,8 @@ select
   found.blocked,
   found.ordering_position,
   found.ordering_key,
-  found.was_spared
+  found.was_spared,
+  found.lookup_ruled_out
 from
   unnest(cast(
     :job_scope_key
@@ -81,7 +82,8 @@ from
       durable.dispatch.blocked,
       durable.dispatch.ordering_position,
       durable.dispatch.ordering_key,
-      durable.dispatch.was_spared
+      durable.dispatch.was_spared,
+      durable.dispatch.lookup_ruled_out
     from durable.dispatch
     where (
       durable.dispatch.scope_key = job.scope_key
@@ -271,6 +273,7 @@ from
           durable.handoff.scope_key = job.scope_key
           and durable.handoff.work_id = job.work_id
           and durable.handoff.lease_generation = durable.permit.lease_generation
+          and not (durable.handoff.awaits_file)
         )
         fetch next 1 rows only
       ) is not null) as handed_off

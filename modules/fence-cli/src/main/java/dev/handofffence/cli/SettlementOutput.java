@@ -1,6 +1,7 @@
 package dev.handofffence.cli;
 
 import dev.handofffence.Amount;
+import dev.handofffence.operator.SettlementFile;
 import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.SettlementResult;
 import dev.handofffence.operator.SettlementResult.AmountDifference;
@@ -13,9 +14,9 @@ import java.util.Locale;
 /**
  * Prints the result of a settlement report.
  *
- * @param ignored the number of lines that the mapping has left out
+ * @param file the report, which has been read to its end
  */
-record SettlementOutput(SettlementResult result, long ignored, boolean isDryRun) {
+record SettlementOutput(SettlementResult result, SettlementFile file, boolean isDryRun) {
 
   /** Prints the counts and the totals. */
   void printSummary(PrintWriter out) {
@@ -30,11 +31,12 @@ record SettlementOutput(SettlementResult result, long ignored, boolean isDryRun)
         result.withoutJob().size(),
         result.missing().size(),
         result.contradicted().size(),
-        ignored,
+        file.ignored(),
         result.compared(),
         result.amountDifferences().size(),
         result.uncompared());
     totals().print(out, false);
+    ignoredTotals().print(out, false);
   }
 
   void print(PrintWriter out) {
@@ -45,7 +47,8 @@ record SettlementOutput(SettlementResult result, long ignored, boolean isDryRun)
   Rows json() {
     return Rows.one()
         .with("lines", result.lines())
-        .with("ignored", ignored)
+        .with("ignored", file.ignored())
+        .with("ignoredTotals", ignoredTotals())
         .with("resolved", result.resolved())
         .with("compared", result.compared())
         .with("uncompared", result.uncompared())
@@ -63,9 +66,26 @@ record SettlementOutput(SettlementResult result, long ignored, boolean isDryRun)
           .with("applied", number(total.applied()))
           .with("pending", number(total.pending()))
           .with("reversed", number(total.reversed()))
-          .with("unmatched", number(total.withoutJob()));
+          .with("unmatched", number(total.withoutJob()))
+          .with("unmatchedOpposite", number(total.oppositeWithoutJob()))
+          .with("fees", number(total.fees()))
+          .with("missing", number(total.missing()));
     }
     return totals;
+  }
+
+  private Rows ignoredTotals() {
+    Rows rows = new Rows();
+    file.ignoredTotals().forEach(sum -> addIgnored(rows, "like payments", sum));
+    file.ignoredOppositeTotals().forEach(sum -> addIgnored(rows, "opposite", sum));
+    return rows;
+  }
+
+  private static void addIgnored(Rows rows, String direction, Amount sum) {
+    rows.row()
+        .with("ignored", direction)
+        .with("currency", sum.currency())
+        .with("total", number(sum));
   }
 
   /** A string, because many readers of JSON would round a number. */
@@ -98,6 +118,7 @@ record SettlementOutput(SettlementResult result, long ignored, boolean isDryRun)
       rows.row()
           .with("discrepancy", discrepancy)
           .with("references", String.join(" ", job.references()));
+      job.amount().ifPresent(amount -> rows.with("expected", amount));
       name(rows, job);
     }
   }
