@@ -139,6 +139,39 @@ class SparedJobsTest {
     assertThat(shop.state("later")).isEqualTo(SUCCEEDED);
   }
 
+  @Test
+  void jobThatIsAboutToStart_isHeld() {
+    shop.enqueue("later", request -> request.delay(DELAY));
+    shop.disconnectStandby();
+    shop.failOver();
+    shop.run();
+
+    promoteEarly();
+    shop.run();
+
+    assertThat(shop.state("later")).isEqualTo(SUSPENDED);
+  }
+
+  @Test
+  void jobThatWasAboutToStartAtTheAcknowledgment_isSent() {
+    shop.enqueue("later", request -> request.delay(DELAY));
+    shop.disconnectStandby();
+    shop.failOver();
+    shop.run();
+
+    promoteEarly();
+    shop.acknowledgeFailover();
+    shop.advance(DELAY);
+    shop.settle();
+
+    assertThat(shop.state("later")).isEqualTo(SUCCEEDED);
+  }
+
+  /** Does what a worker does a few seconds before a job is due. */
+  private void promoteEarly() {
+    shop.store.database.execute("UPDATE durable.dispatch SET horizon = due_at");
+  }
+
   /** The review of a job in a disabled scope cancels it, unless it has a loss. */
   @Test
   void reviewThatPrecedesTheDisablingOfItsJob_holdsIt() {
