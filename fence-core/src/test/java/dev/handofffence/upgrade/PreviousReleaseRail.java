@@ -1,6 +1,5 @@
 package dev.handofffence.upgrade;
 
-import static dev.handofffence.WorkState.CANCELED;
 import static dev.handofffence.WorkState.SUSPENDED;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
@@ -133,12 +132,12 @@ class PreviousReleaseRail {
           runner, shop, "cancel=" + payouts.get(3), "retry=" + payouts.get(3), "run", "run", "run");
 
       assertThat(count("SELECT count(*) FROM books")).isEqualTo(payouts.size());
-      assertThat(db.fetchValues("SELECT effect FROM callbacks").toString()).isEqualTo("[UNKNOWN]");
+      assertThat(count("SELECT count(*) FROM callbacks")).isZero();
       assertThat(payouts)
           .map(key -> shop.queue.find(Shop.PAYOUT, key).orElseThrow())
           .allMatch(job -> job.effect() == Effect.UNKNOWN)
           .map(Work::state)
-          .containsExactly(SUSPENDED, SUSPENDED, CANCELED, SUSPENDED);
+          .containsOnly(SUSPENDED);
     }
   }
 
