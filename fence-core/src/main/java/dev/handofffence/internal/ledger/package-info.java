@@ -62,11 +62,12 @@
  * fact that is a surprise becomes a <em>conflict</em>, which alerts an operator but changes no
  * answer here.
  *
- * <p>Read {@link dev.handofffence.internal.ledger.Fact} and {@link
- * dev.handofffence.internal.ledger.Declaration}, then {@link
- * dev.handofffence.internal.ledger.Ledger} and its four steps. The comment on a rule tells the
- * story of a payment that needs it. {@code LedgerStoriesTest} plays each story, in a row that
- * begins with the name of the method, such as {@code [Request.repeats]}.
+ * <p>Read {@link dev.handofffence.internal.ledger.PlainRule} first. It decides the effect, and is
+ * all that a provider without quirks needs. {@link dev.handofffence.internal.ledger.Ledger} lists
+ * the quirks, each of which rewrites the facts before that rule, and decides whether the job may
+ * send. The comment on a rule tells the story of a payment that needs it. {@code LedgerStoriesTest}
+ * plays each story, in a row that begins with the name of the method, such as {@code
+ * [Request.repeats]}.
  */
 @NullMarked
 package dev.handofffence.internal.ledger;
