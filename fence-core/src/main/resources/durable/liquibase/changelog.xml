@@ -79,6 +79,9 @@
   <changeSet id="V27" author="handoff-fence" dbms="postgresql">
     <sqlFile path="durable/migration/V27__files.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
   </changeSet>
+  <changeSet id="V28" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V28__chains.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  </changeSet>
   <changeSet id="V30" author="handoff-fence" dbms="postgresql">
     <sqlFile path="durable/migration/V30__schema_version_3.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
   </changeSet>

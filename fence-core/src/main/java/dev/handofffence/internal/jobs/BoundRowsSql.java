@@ -129,7 +129,7 @@ public final class BoundRowsSql<S> {
    *
    * @param writeOnce the columns that keep a value once they have one
    */
-  Query update(Condition filter, Set<Field<?>> writeOnce) {
+  public Query update(Condition filter, Set<Field<?>> writeOnce) {
     Map<Field<?>, Field<?>> assignments = new LinkedHashMap<>(values);
     assignments.keySet().removeAll(primaryKey());
     writeOnce.forEach(column -> assignments.put(column, coalesce(column, get(column))));

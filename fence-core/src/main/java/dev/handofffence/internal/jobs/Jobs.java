@@ -1,5 +1,10 @@
 package dev.handofffence.internal.jobs;
 
+import dev.handofffence.Effect;
+import java.util.function.BiFunction;
+import java.util.Objects;
+import java.util.LinkedHashMap;
+import dev.handofffence.internal.lifecycle.ChainRule;
 import dev.handofffence.WorkState;
 import dev.handofffence.internal.lifecycle.Cause;
 import dev.handofffence.internal.lifecycle.Change;
@@ -104,6 +109,15 @@ public final class Jobs {
     return found(results).values().stream().findAny();
   }
 
+  /** Returns whether any job of a locked job's chain has had its effect. */
+  public static Effect effectOfChain(Connection transaction, JobKey key) throws SQLException {
+    Job job = lock(transaction, key).orElseThrow();
+    while (job.row().replacedBy != null) {
+      job = lock(transaction, JobKey.of(key.scopeKey(), job.row().replacedBy)).orElseThrow();
+    }
+    return ChainRule.effectUpTo(job);
+  }
+
   /**
    * Returns the change that a cause, such as a webhook or an attempt's exit, makes to a job. A
    * retry delay gets a random jitter.
@@ -135,6 +149,40 @@ public final class Jobs {
         roundTrip.add(Script.of(WakeSql.NOTIFY_IF_IDLE), new Binds());
       }
       roundTrip.send(transaction);
+      passOn(transaction, writes);
+    }
+  }
+
+  /**
+   * Passes the changes of replaced jobs on to their replacements, whose changes are in turn passed
+   * on when they are written. A replacement is usually locked already, unless it was added while
+   * this transaction was waiting for a lock.
+   */
+  private static void passOn(Connection transaction, List<Change> changes) throws SQLException {
+    Map<JobKey, Change> earlier = new LinkedHashMap<>();
+    for (Change change : changes) {
+      ChainRule.replacementOf(change)
+          .ifPresent(id -> earlier.put(JobKey.of(change.job().identity().scopeKey(), id), change));
+    }
+    changeReplacements(
+        transaction,
+        List.copyOf(earlier.keySet()),
+        (key, job) -> ChainRule.passOn(Objects.requireNonNull(earlier.get(key)), job));
+  }
+
+  /** Locks and reads replacements, and tells each of them what has become of its earlier jobs. */
+  public static void changeReplacements(
+      Connection transaction,
+      List<JobKey> replacements,
+      BiFunction<JobKey, Job, Optional<Cause.EarlierJob>> news)
+      throws SQLException {
+    for (List<JobKey> keys : batches(transaction, replacements, key -> key)) {
+      List<Change> changes = new ArrayList<>();
+      for (Job job : found(read(lock(new RoundTrip(), keys), keys).send(transaction)).values()) {
+        news.apply(JobKey.of(job.identity().scopeKey(), job.id()), job)
+            .ifPresent(cause -> changes.add(change(job, cause, ChainRule.audit(cause))));
+      }
+      write(transaction, changes);
     }
   }
 

@@ -28,6 +28,7 @@ public record StoredFact(FactKind kind, @Nullable String code) {
   public static final String APPLIED_AFTER_REPEAT = "applied_after_repeat";
 
   private static final String RELEASED = "released";
+  private static final String SECOND_IN_CHAIN = "second_in_chain";
 
   /** The codes of an attempt whose claim the store has ended without its worker. */
   private static final Set<String> ASSUMED = Set.of("lease_expired", "disable_scope");
@@ -46,6 +47,9 @@ public record StoredFact(FactKind kind, @Nullable String code) {
 
   /** Returns how a fact is stored. */
   public static StoredFact of(Fact fact) {
+    if (Note.Kind.SECOND_IN_CHAIN.matches(fact)) {
+      return new StoredFact(kindOf(fact), SECOND_IN_CHAIN);
+    }
     String code =
         fact instanceof Note note ? MISMATCHES.getOrDefault(note.kind(), fact.code()) : fact.code();
     return new StoredFact(kindOf(fact), fact.is(Conclusion.RELEASED) ? RELEASED : code);
@@ -109,6 +113,9 @@ public record StoredFact(FactKind kind, @Nullable String code) {
   }
 
   private Note listed(Fact.Stamp stamp, @Nullable String reference) {
+    if (stamp.source() == Source.STORE && SECOND_IN_CHAIN.equals(code)) {
+      return new Note(stamp, Note.Kind.SECOND_IN_CHAIN, null, null);
+    }
     for (Map.Entry<Note.Kind, String> mismatch : MISMATCHES.entrySet()) {
       if (stamp.source() == Source.SETTLEMENT && mismatch.getValue().equals(code)) {
         return new Note(stamp, mismatch.getKey(), reference, null);

@@ -20,6 +20,8 @@ public record Note(Stamp stamp, Kind kind, @Nullable String reference, @Nullable
      * event, so an operator must check it.
      */
     QUESTION,
+    /** The job has had its effect, and so has a job that it replaces. */
+    SECOND_IN_CHAIN,
     /** A settlement report lists the operation's success more than once. */
     LISTED_TWICE,
     /** A settlement report lists the operation with another amount than the job's. */

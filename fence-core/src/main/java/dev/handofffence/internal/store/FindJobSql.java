@@ -70,6 +70,10 @@ public final class FindJobSql {
    * instead of the primary key. It does so twice, because the view {@code work_state} reads {@code
    * work} again. {@code BETWEEN key AND key} matches the same rows as {@code =}.
    */
+  /** Whether the job has replaced another, or was replaced. */
+  public static final Field<Boolean> IS_IN_CHAIN =
+      field(WORK.REPLACES.isNotNull().or(WORK.REPLACED_BY.isNotNull())).as("is_in_chain");
+
   private static final Statement FIND =
       Statement.ofRows(
           of(
@@ -79,6 +83,7 @@ public final class FindJobSql {
                   .and(WORK.IDEMPOTENCY_KEY.between(KEY, KEY))
                   .and(WORK_STATE.IDEMPOTENCY_KEY.between(KEY, KEY)),
               HAS_PENDING_FAILOVER,
+              IS_IN_CHAIN,
               WORK_STATE.AMBIGUOUS,
               WORK_STATE.IS_CURRENT,
               WORK_STATE.REVISION));

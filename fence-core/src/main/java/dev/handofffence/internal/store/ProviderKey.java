@@ -30,15 +30,26 @@ public final class ProviderKey {
    */
   public static UUID of(
       UUID storeId, String scope, String contract, String key, byte[] fingerprint) {
-    ByteBuffer digest =
-        ByteBuffer.wrap(
-            new CanonicalDigest("handoff-fence-provider-key-1")
-                .text(storeId.toString())
-                .text(scope)
-                .text(contract)
-                .text(key)
-                .bytes(fingerprint)
-                .sum());
+    return of(
+        new CanonicalDigest("handoff-fence-provider-key-1")
+            .text(storeId.toString())
+            .text(scope)
+            .text(contract)
+            .text(key)
+            .bytes(fingerprint));
+  }
+
+  /**
+   * Returns the provider key of a job's replacement. It does not depend on the new request. If a
+   * failover loses a replacement that has paid, and the customer then chooses another card, the
+   * provider must still recognize the payment.
+   */
+  public static UUID after(UUID replaced) {
+    return of(new CanonicalDigest("handoff-fence-replacement-1").text(replaced.toString()));
+  }
+
+  private static UUID of(CanonicalDigest content) {
+    ByteBuffer digest = ByteBuffer.wrap(content.sum());
     long withVersion = (digest.getLong() & ~0xF000L) | 0x4000L;
     long withVariant = (digest.getLong() >>> 2) | Long.MIN_VALUE;
     return new UUID(withVersion, withVariant);

@@ -1,0 +1,59 @@
+package dev.handofffence.internal.validation;
+
+import java.util.HexFormat;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The keys of replacements, such as {@code order-17~try2.9f3a61c0}: the key of the chain's first
+ * job, the position in the chain, and a digest. They are stored, so the format must not change. No
+ * other job may be enqueued with such a key.
+ */
+public final class ReplacementKeys {
+  private static final String MARK = "~try";
+  private static final Pattern SUFFIX = Pattern.compile(MARK + "(\\d{1,3})\\.[0-9a-f]{8}\\z");
+  private static final int MAX_KEY_LENGTH = 200;
+  private static final int MAX_POSITION = 100;
+
+  private ReplacementKeys() {}
+
+  /** Returns the position of a job in its chain, which is 1 unless it is a replacement. */
+  public static int position(String key) {
+    if (!key.contains(MARK)) {
+      return 1;
+    }
+    Matcher suffix = SUFFIX.matcher(key);
+    return suffix.find() ? Integer.parseInt(suffix.group(1)) : 1;
+  }
+
+  /**
+   * Returns the key of a job's replacement.
+   *
+   * @param digest tells apart the replacements of jobs whose keys are equal, but have different
+   *     contracts, or are too long to be kept whole
+   */
+  public static String after(String key, int digest) {
+    int position = position(key) + 1;
+    if (position > MAX_POSITION) {
+      throw Arguments.invalid(
+          "a chain must not have more than %d jobs; stop replacing at a lower chainPosition()"
+              .formatted(MAX_POSITION));
+    }
+    String suffix = MARK + position + "." + HexFormat.of().toHexDigits(digest);
+    String stem = SUFFIX.matcher(key).replaceFirst("");
+    int end = Math.min(stem.length(), MAX_KEY_LENGTH - suffix.length());
+    boolean splitsCharacter = end < stem.length() && Character.isLowSurrogate(stem.charAt(end));
+    return stem.substring(0, splitsCharacter ? end - 1 : end) + suffix;
+  }
+
+  /**
+   * Refuses the key of a replacement. Suppose that a failover has lost a replacement that has paid.
+   * A job that is enqueued with its key would get another provider key, and pay again.
+   */
+  public static void refuse(String key) {
+    if (position(key) != 1) {
+      throw Arguments.invalid(
+          "the key is that of a replacement; to make it again, replace the job before it");
+    }
+  }
+}
