@@ -125,7 +125,7 @@ public final class Enqueuer {
         Level.WARN,
         contract,
         ("Nothing was enqueued: job %s (%s) has the same key, and has ended without an effect."
-                + " To try again, call replace(). See docs/guides/time.md#replacing-a-job.")
+                + " Replace it or, if it was canceled, use a new key. See docs/guides/time.md#replacing-a-job.")
             .formatted(existing.workId(), contract));
   }
 

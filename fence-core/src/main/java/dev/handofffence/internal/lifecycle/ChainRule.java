@@ -145,7 +145,9 @@ public final class ChainRule {
   static @Nullable Exit countedExit(Draft draft) {
     JobRow row = draft.job().row;
     boolean wasHeld = row.isReplacement && row.blocked;
-    return wasHeld && draft.exit() == Exit.RETRY_BEFORE_EFFECT ? Exit.REQUEUED : draft.exit();
+    Exit exit = draft.exit();
+    boolean wasRefused = exit == Exit.RETRY_BEFORE_EFFECT || exit == Exit.SEND_EXPIRED;
+    return wasHeld && wasRefused ? Exit.REQUEUED : exit;
   }
 
   /**

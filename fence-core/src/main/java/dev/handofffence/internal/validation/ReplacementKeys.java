@@ -1,19 +1,21 @@
 package dev.handofffence.internal.validation;
 
-import java.util.HexFormat;
+import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The keys of replacements, such as {@code order-17~try2.9f3a61c0}: the key of the chain's first
+ * The keys of replacements, such as {@code order-17~try02.9f3a61c0}: the key of the chain's first
  * job, the position in the chain, and a digest. They are stored, so the format must not change. No
  * other job may be enqueued with such a key.
  */
 public final class ReplacementKeys {
   private static final String MARK = "~try";
-  private static final Pattern SUFFIX = Pattern.compile(MARK + "(\\d{1,3})\\.[0-9a-f]{8}\\z");
-  private static final int MAX_KEY_LENGTH = 200;
-  private static final int MAX_POSITION = 100;
+  private static final Pattern SUFFIX = Pattern.compile(MARK + "(\\d\\d)\\.[0-9a-f]{8}\\z");
+  private static final int MAX_POSITION = 99;
+
+  /** With the suffix, a key has at most 200 characters. */
+  private static final int MAX_FIRST_KEY_LENGTH = 185;
 
   private ReplacementKeys() {}
 
@@ -26,11 +28,15 @@ public final class ReplacementKeys {
     return suffix.find() ? Integer.parseInt(suffix.group(1)) : 1;
   }
 
+  /** Returns the key of the first job of a job's chain. */
+  public static String first(String key) {
+    return SUFFIX.matcher(key).replaceFirst("");
+  }
+
   /**
    * Returns the key of a job's replacement.
    *
-   * @param digest tells apart the replacements of jobs whose keys are equal, but have different
-   *     contracts, or are too long to be kept whole
+   * @param digest tells apart the replacements of jobs that have one key but different contracts
    */
   public static String after(String key, int digest) {
     int position = position(key) + 1;
@@ -39,11 +45,8 @@ public final class ReplacementKeys {
           "a chain must not have more than %d jobs; stop replacing at a lower chainPosition()"
               .formatted(MAX_POSITION));
     }
-    String suffix = MARK + position + "." + HexFormat.of().toHexDigits(digest);
-    String stem = SUFFIX.matcher(key).replaceFirst("");
-    int end = Math.min(stem.length(), MAX_KEY_LENGTH - suffix.length());
-    boolean splitsCharacter = end < stem.length() && Character.isLowSurrogate(stem.charAt(end));
-    return stem.substring(0, splitsCharacter ? end - 1 : end) + suffix;
+    String first = Arguments.length("a replaced job's key", first(key), 1, MAX_FIRST_KEY_LENGTH);
+    return String.format(Locale.ROOT, "%s%s%02d.%08x", first, MARK, position, digest);
   }
 
   /**
