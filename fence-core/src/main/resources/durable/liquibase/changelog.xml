@@ -70,6 +70,9 @@
   <changeSet id="V22" author="handoff-fence" dbms="postgresql">
     <sqlFile path="durable/migration/V22__index_predicates.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
   </changeSet>
+  <changeSet id="V25" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V25__reported_amounts.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  </changeSet>
   <changeSet id="V30" author="handoff-fence" dbms="postgresql">
     <sqlFile path="durable/migration/V30__schema_version_3.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
   </changeSet>

@@ -1,5 +1,6 @@
 package dev.handofffence.operator;
 
+import dev.handofffence.Amount;
 import dev.handofffence.Provisional;
 import java.time.Instant;
 import java.util.List;
@@ -28,6 +29,12 @@ public interface ForeignOperation {
   /** {@return the provider's reason if the operation was rejected or reversed} */
   Optional<String> rejectionCode();
 
+  /**
+   * {@return the amount that a settlement report has booked} It is application data, and empty if
+   * the operator lacks the store's keys.
+   */
+  Optional<Amount> amount();
+
   /** {@return the provider key, if it was reported} */
   Optional<UUID> providerKey();
 
@@ -39,4 +46,7 @@ public interface ForeignOperation {
 
   /** {@return when the operation was first reported, by the database clock} */
   Instant recordedAt();
+
+  /** {@return the ID of its group among the {@code ConflictGroups} of the operator's tools} */
+  String group();
 }

@@ -1,5 +1,8 @@
 package dev.handofffence.tools;
 
+import dev.handofffence.Problem;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.Provisional;
 import dev.handofffence.operator.ForeignOperation;
 import dev.handofffence.operator.WorkConflict;
@@ -42,6 +45,33 @@ public interface ConflictGroups {
    * @return the operations, newest first
    */
   List<ForeignOperation> foreignOperations(String group, Instant until, int offset, int limit);
+
+  /**
+   * Finds the conflicts without a job that have a reference.
+   *
+   * @param reference the provider's ID of an operation
+   * @return up to 1,000 operations, newest first
+   */
+  List<ForeignOperation> foreignOperationsWith(String reference);
+
+  /**
+   * Like {@link WorkOperator#acknowledge}, for many conflicts, in transactions of up to 500.
+   *
+   * @param conflicts the conflicts to close
+   * @param audit the reason and actor
+   * @return the number that were still open. Those whose jobs must be resolved first stay open, and
+   *     are refused with {@link Problem#EVIDENCE_REQUIRED}.
+   */
+  CommandResult acknowledge(List<WorkConflict> conflicts, AuditInfo audit);
+
+  /**
+   * Like {@link #acknowledge}, for conflicts without a job.
+   *
+   * @param operations the operations to close
+   * @param audit the reason and actor
+   * @return the number that were still open
+   */
+  CommandResult acknowledgeOperations(List<ForeignOperation> operations, AuditInfo audit);
 
   /**
    * Finds the jobs that have an open conflict.

@@ -1,5 +1,8 @@
 package dev.handofffence.evidence;
 
+import dev.handofffence.Problem;
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.WorkConflict;
 import static dev.handofffence.evidence.Shop.ORDER;
 import static dev.handofffence.operator.WorkConflict.Kind.AMOUNT_DIFFERS;
 import static dev.handofffence.operator.WorkConflict.Kind.DUPLICATE_EFFECT;
@@ -70,6 +73,87 @@ class SettlementAmountTest {
         .extracting(
             each -> each.job().key(), AmountDifference::expected, AmountDifference::reported)
         .isEqualTo(agrees ? List.of() : List.of(tuple(ORDER, euros(1000), reported)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void anotherWrongAmount_opensANewConflict(boolean isEncrypted) throws Exception {
+    shop.attempt(ORDER);
+    Keys keys = new Keys();
+    WorkOperator own = isEncrypted ? operator.encryption(keys.original()) : operator;
+    SettlementLine first = applied(ORDER).amount(euros(950));
+    SettlementLine stranger = SettlementLine.applied("x").amount(euros(777));
+    own.settlements().applyReport(PAST, Stream.of(first, stranger), AUDIT);
+    own.acknowledge(own.conflicts().getFirst(), AUDIT);
+    if (isEncrypted) {
+      shop.store.workStore().encrypt(keys.original(), AUDIT);
+    }
+
+    for (long cents : List.of(-950L, 99_900L, 99_900L)) {
+      SettlementLine other = stranger.reference("y");
+      own.settlements().applyReport(PAST, Stream.of(first.amount(euros(cents)), other), AUDIT);
+    }
+
+    assertThat(own.conflicts())
+        .map(each -> each.reportedAmount().orElseThrow())
+        .containsExactly(euros(99_900));
+    assertThat(own.settlements().foreignOperations())
+        .map(each -> each.amount().orElseThrow())
+        .containsExactly(euros(777), euros(777));
+    assertThat(operator.conflicts().getFirst().reportedAmount().isEmpty()).isEqualTo(isEncrypted);
+    assertThat(operator.settlements().foreignOperations())
+        .allMatch(each -> each.amount().isEmpty() == isEncrypted);
+  }
+
+  @Test
+  void amountOfALineWithoutAJob_doesNotBecomeItsResult() throws Exception {
+    shop.attempt("other");
+    UUID key = shop.futureProviderKey(ORDER);
+    shop.reconcileLine(SettlementLine.applied("early").providerKey(key).amount(euros(1000)));
+
+    shop.attempt(ORDER);
+
+    assertThat(shop.conflicts(ORDER)).isNotEmpty();
+    assertThat(shop.store.database.queryValue("SELECT count(result) FROM durable.outcome")).isEqualTo("0");
+  }
+
+  @Test
+  void conflicts_areAcknowledgedTogether_exceptThoseOfAnUnknownEffect() {
+    List.of("a", "b", "c").forEach(shop::attempt);
+    shop.attempt("unknown", Reply.PAY_THEN_TIME_OUT);
+    shop.reconcile(
+        false,
+        Stream.of("a", "b", "c", "unknown")
+            .map(order -> returned(order).amount(euros(1)))
+            .toArray(SettlementLine[]::new));
+    List<WorkConflict> all =
+        operator.conflicts().stream().filter(each -> each.kind() == AMOUNT_DIFFERS).toList();
+
+    CommandResult preview = operator.dryRun().tools().conflictGroups().acknowledge(all, AUDIT);
+    CommandResult result = operator.tools().conflictGroups().acknowledge(all, AUDIT);
+
+    assertThat(result).isEqualTo(preview).isEqualTo(CommandResult.of(3, Map.of(Problem.EVIDENCE_REQUIRED, 1L)));
+    assertThat(operator.tools().conflictGroups().acknowledge(all, AUDIT).changed()).isZero();
+    assertThat(shop.conflicts("unknown")).contains(AMOUNT_DIFFERS);
+    assertThat(shop.conflicts("a")).doesNotContain(AMOUNT_DIFFERS);
+    assertThat(shop.store.database.queryValue("SELECT count(DISTINCT xmin::text) = 1 FROM durable.work_event WHERE event = 'acknowledge'"))
+        .startsWith("t");
+  }
+
+  @Test
+  void statusReport_isNoProofThatAStatementListsAPayment() {
+    shop.attempt("known");
+    shop.attempt(ORDER, Reply.PAY_THEN_TIME_OUT);
+    List<String> orders = List.of("known", ORDER);
+    operator
+        .settlements()
+        .applyReport(Settlement.ofStatuses(Shop.CONTRACT), orders.stream().map(this::applied), AUDIT);
+
+    assertThat(shop.reconcile(false).missing()).hasSize(2);
+    assertThat(orders).map(shop::conflicts).containsOnly(List.of(WorkConflict.Kind.MISSING_EFFECT));
+
+    assertThat(shop.reconcile(false, applied("known"), applied(ORDER)).agrees()).isTrue();
+    assertThat(operator.conflicts()).isEmpty();
   }
 
   @Test

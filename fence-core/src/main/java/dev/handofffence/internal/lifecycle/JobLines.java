@@ -1,5 +1,7 @@
 package dev.handofffence.internal.lifecycle;
 
+import java.util.LinkedHashMap;
+import java.util.Map;
 import dev.handofffence.Amount;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.internal.ledger.Fact;
@@ -204,6 +206,28 @@ public record JobLines(
                     List.of(
                         line.lineId(), line.reference(), LineFacts.kindOf(line), line.amount())))
         .toList();
+  }
+
+  /**
+   * Adds up the lines without a job that become one fact, such as a payment and its fee under one
+   * ID. The conflict would otherwise show only the amount of the first.
+   */
+  public static List<SettlementLine> summed(List<SettlementLine> lines) {
+    Map<List<Object>, SettlementLine> sums = new LinkedHashMap<>();
+    for (SettlementLine line : lines) {
+      sums.merge(
+          List.of(line.reference(), line.providerKey(), LineFacts.kindOf(line), line.amount().map(Amount::currency)),
+          line,
+          (one, other) ->
+              one.amount()
+                  .map(first ->
+                      Amount.of(
+                          first.value().add(other.amount().orElseThrow().value()),
+                          first.currency().getCurrencyCode()))
+                  .map(one::amount)
+                  .orElse(one));
+    }
+    return List.copyOf(sums.values());
   }
 
   /**

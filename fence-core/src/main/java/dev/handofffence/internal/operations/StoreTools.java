@@ -12,7 +12,6 @@ import dev.handofffence.internal.operations.query.StatisticsSql;
 import dev.handofffence.internal.operations.query.StoredContent;
 import dev.handofffence.internal.operations.query.WorkDetailsSql;
 import dev.handofffence.internal.operations.query.WorkViewSql;
-import dev.handofffence.internal.operations.settlement.SettlementSql;
 import dev.handofffence.internal.sql.Binds;
 import dev.handofffence.internal.store.Identifiers;
 import dev.handofffence.internal.store.ScopedSql;
@@ -113,7 +112,7 @@ final class StoreTools implements OperatorTools {
 
   @Override
   public ConflictGroups conflictGroups() {
-    return new StoreConflictGroups(context, SettlementSql::foreignOperation);
+    return new StoreConflictGroups(context);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.handofffence.cli;
 
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Amount;
@@ -196,6 +197,26 @@ class BankStatementTest {
     assertThat(apply("provider_key\n{B1} and {B2}\n", "").err())
         .contains("several jobs", "--ignore");
     assertThat(effects()).isEqualTo("UNKNOWN UNKNOWN");
+  }
+
+  @Test
+  void conflicts_showTheirAmounts_andABulkAcknowledgmentItsLargest() throws IOException {
+    send("19.99 EUR T-1");
+    String fees = IntStream.range(0, 600).mapToObj(n -> "F" + n + ",-0.10\n").collect(joining());
+    apply("reference,amount\nT-1,-19.49\nBIG,-1.00\nBIG,-4999.00\n" + fees, "--currency EUR" + DEBITS);
+
+    assertThat(shell.fence("conflicts", "list", "--reference", "T-1").out())
+        .containsPattern("AMOUNT_DIFFERS .* EUR -19.49 +EUR 19.99")
+        .doesNotContain("BIG");
+    assertThat(shell.fence("conflicts", "list", "--reference", "BIG").out())
+        .contains("EUR -5000.00")
+        .hasLineCount(2);
+
+    Shell.Result closed =
+        shell.fence("conflicts acknowledge --kind FOREIGN_OPERATION --reason fees --yes".split(" "));
+    assertThat(closed.err()).containsPattern("EUR 5060.00 +EUR -5000.00 +BIG");
+    assertThat(closed.out()).contains("601 changed");
+    assertThat(shell.fence("conflicts", "list").out()).hasLineCount(2);
   }
 
   private void send(String... payloads) {

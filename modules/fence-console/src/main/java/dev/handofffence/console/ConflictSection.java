@@ -38,13 +38,14 @@ final class ConflictSection implements Submission {
         """
         <section class="alert"><h2>Conflicting outcome</h2>
         <p>{}. {}</p>
-        <dl>{}{}{}{}</dl>{}</section>
+        <dl>{}{}{}{}{}</dl>{}</section>
         """,
         Labels.conflict(conflict.kind()),
         nextStep(conflict),
         Layout.detail("Reported", Labels.timestamp(conflict.recordedAt())),
         Layout.detail("Source", conflict.source()),
         conflict.reference().map(reference -> Layout.detail("Reference", Labels.code(reference))),
+        amounts(conflict),
         conflict
             .result()
             .filter(result -> context.readsPayloads())
@@ -63,6 +64,14 @@ final class ConflictSection implements Submission {
                         "kind",
                         Labels.lower(conflict.kind()))),
                 Html.button("acknowledge", "Acknowledge")));
+  }
+
+  private Optional<Html> amounts(WorkConflict conflict) {
+    return conflict
+        .reportedAmount()
+        .filter(_ -> context.readsPayloads())
+        .map(_ -> OpenConflict.ofJobs(context, List.of(conflict)).getFirst().amounts())
+        .map(both -> Layout.detail("Amount in the report", both));
   }
 
   private static Html nextStep(WorkConflict conflict) {
@@ -125,6 +134,7 @@ final class ConflictSection implements Submission {
                     Layout.detail("Job", context.link(conflict.work())),
                     Layout.detail("Conflict", Labels.conflict(conflict.kind())),
                     conflict.reference().map(id -> Layout.detail("Reference", Labels.code(id))),
+amounts(conflict),
                     Layout.detail("Do first", Labels.advice(conflict.kind())))))
         .inScopes(Stream.of(conflict.work().scope()))
         .boundTo(conflict.recordedAt(), conflict.work().effect());

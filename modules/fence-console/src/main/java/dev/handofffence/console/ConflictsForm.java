@@ -1,5 +1,10 @@
 package dev.handofffence.console;
 
+import java.util.TreeMap;
+import java.util.Comparator;
+import java.util.Collections;
+import java.math.BigDecimal;
+import dev.handofffence.Amount;
 import dev.handofffence.Problem;
 import dev.handofffence.tools.ConflictGroups;
 import dev.handofffence.tools.RecordedCommand;
@@ -36,12 +41,13 @@ record ConflictsForm(PageContext context) implements Submission {
                 : "Acknowledge all " + Labels.count(group.count())));
   }
 
-  Html forOne(ConflictGroups.Group group, OpenConflict conflict) {
+  /** Returns the form of one row. If it is on a page of its group, the form leads back there. */
+  Html forOne(String group, OpenConflict conflict, Optional<Integer> skip) {
     String time = conflict.recordedAt().toString();
     return context.form(
         ConflictsPage.PATH,
-        subject(group.id(), conflict.id(), time, time),
-        Html.hidden(Map.of("group", group.id(), IDS, conflict.id(), FROM, time, UNTIL, time)),
+        subject(group, conflict.id(), time, time),
+        Html.hidden(Map.of("group", group, IDS, conflict.id(), FROM, time, UNTIL, time, "skip", skip.map(String::valueOf).orElse(""))),
         Html.button("acknowledge", "Acknowledge"));
   }
 
@@ -57,7 +63,9 @@ record ConflictsForm(PageContext context) implements Submission {
 
   @Override
   public String back() {
-    return "/attention";
+    return context.field("skip").isEmpty()
+        ? "/attention"
+        : new ConflictsPage(context).url(context.field("group"), context.position("skip"));
   }
 
   @Override
@@ -78,26 +86,28 @@ record ConflictsForm(PageContext context) implements Submission {
         .withTotal(conflicts.size());
   }
 
-  /** Acknowledging many jobs' conflicts is dangerous, because nobody has opened those jobs. */
+  /** Acknowledging is dangerous unless the operator has chosen that one operation's row. */
   private static Plan plan(ConflictGroups.Group group, List<OpenConflict> conflicts) {
     String name = "Acknowledge " + Labels.count(conflicts.size(), "conflict", "conflicts");
     String advice = OpenConflict.advice(group);
     boolean hasJobs = group.kind().isPresent();
+    boolean isDangerous = hasJobs || conflicts.size() > 1;
     Html details =
         Html.of(
-            "<p>{}: {}.</p><p>These conflicts are no longer listed as problems. No job changes, and nothing is sent. {}</p>{}",
+            "<p>{}: {}.</p><p>These conflicts are no longer listed as problems. No job changes, and nothing is sent. {}</p>{}{}",
             String.join(", ", group.contracts()),
             conflicts.get(0).description(),
-            hasJobs ? "" : advice,
+            isDangerous ? "" : advice,
+            totals(conflicts),
             Layout.table(
                 "Conflicts",
-                List.of("Conflict", hasJobs ? "Reference" : "Job type", "Reported"),
+                List.of("Conflict", hasJobs ? "Reference" : "Job type", "Amount", "Reported"),
                 conflicts.stream()
                     .map(each ->
                         List.<Object>of(
-                            each.subject(), each.detail(), Labels.timestamp(each.recordedAt())))
+                            each.subject(), each.detail(), each.amounts(), Labels.timestamp(each.recordedAt())))
                     .toList()));
-    return hasJobs
+    return isDangerous
         ? Plan.dangerous(
             name,
             advice + " Do that first for each of them, because nothing reminds you afterward.",
@@ -105,12 +115,38 @@ record ConflictsForm(PageContext context) implements Submission {
         : Plan.harmless(name, details);
   }
 
+  /** A large payment must not be closed unseen among a thousand fees. */
+  private static List<Html> totals(List<OpenConflict> conflicts) {
+    Map<String, List<OpenConflict>> byCurrency =
+        conflicts.stream()
+            .filter(each -> each.amount().isPresent())
+            .collect(
+                Collectors.groupingBy(
+                    each -> each.amount().orElseThrow().currency().getCurrencyCode(),
+                    TreeMap::new,
+                    Collectors.toList()));
+    return byCurrency.entrySet().stream()
+        .map(entry -> {
+          List<OpenConflict> lines = entry.getValue();
+          BigDecimal sum = lines.stream().map(ConflictsForm::size).reduce(BigDecimal.ZERO, BigDecimal::add);
+          OpenConflict largest = Collections.max(lines, Comparator.comparing(ConflictsForm::size));
+          return Html.of(
+              "<p>Total of {}: <strong>{}</strong>. Largest: <strong>{}</strong>, {}</p>",
+              Labels.count(lines.size(), "amount", "amounts"),
+              Amount.of(sum, entry.getKey()).toString(),
+              largest.amount().map(Amount::toString),
+              largest.subject());
+        })
+        .toList();
+  }
+
+  private static BigDecimal size(OpenConflict conflict) {
+    return conflict.amount().orElseThrow().value().abs();
+  }
+
   @Override
   public Map<Problem, Long> execute() {
-    ConflictsPage.group(context)
-        .map(this::selected)
-        .orElse(List.of())
-        .forEach(conflict -> conflict.acknowledge().accept(context.audit()));
+    OpenConflict.acknowledge(context, ConflictsPage.group(context).map(this::selected).orElse(List.of()));
     return Map.of();
   }
 

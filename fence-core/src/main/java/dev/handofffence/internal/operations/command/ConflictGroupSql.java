@@ -47,7 +47,7 @@ final class ConflictGroupSql {
   static final Param<Instant> UNTIL = param("until_time", SQLDataType.INSTANT);
   static final Param<Integer> OFFSET = param("skipped_rows", SQLDataType.INTEGER);
 
-  private static final Field<String> ID = named("group_id", SQLDataType.CLOB);
+  static final Field<String> ID = named("group_id", SQLDataType.CLOB);
   private static final Field<String> CONTRACTS = named("contracts", SQLDataType.CLOB);
   private static final Field<String> KIND = named("kind", SQLDataType.CLOB);
 
@@ -69,6 +69,10 @@ final class ConflictGroupSql {
           when(
               OPEN_FOREIGN_OPERATION.KIND.in(inline(FactKind.rejected), inline(FactKind.reversed)),
               inline("rejected")));
+
+  /** The columns that {@link ForeignOperationSql#read} needs. */
+  static final List<Field<?>> OPERATION_COLUMNS =
+      Stream.<Field<?>>concat(Stream.of(OPEN_FOREIGN_OPERATION.fields()), Stream.of(GROUP_OF_OPERATION.as(ID))).toList();
 
   static final Statement COUNT = count();
 
@@ -92,7 +96,7 @@ final class ConflictGroupSql {
 
   static final Statement OPERATIONS =
       Statement.ofRows(
-          select(OPEN_FOREIGN_OPERATION.fields())
+          select(OPERATION_COLUMNS)
               .from(OPEN_FOREIGN_OPERATION)
               .where(OPEN_FOREIGN_OPERATION.RECORDED_AT.le(UNTIL))
               .and(GROUP_OF_OPERATION.eq(GROUP))

@@ -1,5 +1,8 @@
 package dev.handofffence.internal.operations.command;
 
+import dev.handofffence.internal.store.ReportedAmount;
+import dev.handofffence.internal.sql.ArrayTable;
+import dev.handofffence.internal.sql.ArrayColumn;
 import static dev.handofffence.generated.Tables.CONFLICT;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.OPEN_CONFLICT;
@@ -72,12 +75,40 @@ final class ConflictSql {
   static final Statement OF_JOB =
       conflicts(newest(isOfJob(ScopedSql.SCOPE_KEY, ScopedSql.WORK_ID)));
 
+  private static final ArrayColumn<WorkConflict, UUID> WORK_IDS =
+      ArrayColumn.of("closing", "work_id", SQLDataType.UUID, each -> each.work().workId());
+  private static final ArrayColumn<WorkConflict, Integer> ENTRIES =
+      ArrayColumn.of("closing", "entry", SQLDataType.INTEGER, WorkConflict::number);
+
+  /** Conflicts of the bound scope and {@link #CONFLICT_KIND}. */
+  static final ArrayTable<WorkConflict> SELECTED = new ArrayTable<>(List.of(WORK_IDS, ENTRIES));
+
+  /** Returns the position of each of the {@link #SELECTED} conflicts that is open. */
+  static final Statement STILL_OPEN =
+      Statement.ofRows(
+          select(SELECTED.ordinality())
+              .from(
+                  SELECTED.table(),
+                  lateral(
+                      select(CONFLICT.ENTRY)
+                          .from(CONFLICT)
+                          .where(isSelected())
+                          .offset(inline(0)) // runs this subquery once per conflict
+                          .asTable("found"))));
+
   /**
-   * Deletes a conflict and adds a history entry to its job. Returns a row if the conflict existed.
+   * Deletes the {@link #SELECTED} conflicts and adds history entries to their jobs. Returns a row
+   * for each that existed.
    */
   static final Statement ACKNOWLEDGE = delete();
 
   private ConflictSql() {}
+
+  private static Condition isSelected() {
+    return isJob(CONFLICT, ScopedSql.SCOPE_KEY, WORK_IDS.field())
+        .and(CONFLICT.ENTRY.eq(ENTRIES.field()))
+        .and(CONFLICT.KIND.eq(CONFLICT_KIND));
+  }
 
   /** The view's columns {@code work_id} and {@code recorded_at} omit a kind of conflict. */
   static Condition isOfJob(Field<Long> scopeKey, Field<UUID> workId) {
@@ -135,9 +166,7 @@ final class ConflictSql {
         name("deleted")
             .as(
                 deleteFrom(CONFLICT)
-                    .where(isBoundJob(CONFLICT))
-                    .and(CONFLICT.ENTRY.eq(ENTRY))
-                    .and(CONFLICT.KIND.eq(CONFLICT_KIND))
+.using(SELECTED.table()).where(isSelected())
                     .returning(
                         CONFLICT.WORK_ID, CONFLICT.KIND, inline(0).as(DISPATCH.LEASE_GENERATION)));
     Field<String> kind = column(deleted, CONFLICT.KIND);
@@ -146,18 +175,19 @@ final class ConflictSql {
   }
 
   static WorkConflict read(WorkView job, Row row, StoreCipher cipher) {
+    WorkConflict.Kind kind = Enums.of(WorkConflict.Kind.class, row.get(CONFLICT.KIND));
+    Place place = Place.ofResult(ScopeKey.of(job.scope()), job.contract(), job.providerKey());
+    byte[] stored = row.get(OUTCOME.RESULT);
+    boolean isAmount = row.get(OUTCOME.SOURCE).equals("settlement"); // a line has no result
     return new Views.WorkConflict(
         job,
         row.get(CONFLICT.ENTRY),
-        Enums.of(WorkConflict.Kind.class, row.get(CONFLICT.KIND)),
+        kind,
         StoreConflicts.isResolutionRequired(job.state(), job.effect()),
         row.get(OPEN_CONFLICT.OPENED_AT),
         row.get(OUTCOME.SOURCE),
         Optional.ofNullable(row.get(OUTCOME.REFERENCE)),
-        Optional.ofNullable(row.get(OUTCOME.RESULT))
-            .map(bytes ->
-                cipher.display(
-                    Place.ofResult(ScopeKey.of(job.scope()), job.contract(), job.providerKey()),
-                    bytes)));
+        Optional.ofNullable(isAmount ? null : stored).map(bytes -> cipher.display(place, bytes)),
+        ReportedAmount.open(cipher, place, kind == WorkConflict.Kind.AMOUNT_DIFFERS ? stored : null));
   }
 }

@@ -1,5 +1,7 @@
 package dev.handofffence.internal.operations.command;
 
+import dev.handofffence.operator.CommandResult;
+import dev.handofffence.operator.AuditInfo;
 import static dev.handofffence.generated.Tables.OPEN_CONFLICT;
 
 import dev.handofffence.internal.jobs.MatchSql;
@@ -19,13 +21,8 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
 
-/**
- * The implementation of {@link ConflictGroups}.
- *
- * @param operations converts a row of the view {@code open_foreign_operation}
- */
-public record StoreConflictGroups(
-    OperatorContext context, Function<Row, ForeignOperation> operations) implements ConflictGroups {
+/** The implementation of {@link ConflictGroups}. */
+public record StoreConflictGroups(OperatorContext context) implements ConflictGroups {
 
   @Override
   public List<Group> list() {
@@ -47,11 +44,23 @@ public record StoreConflictGroups(
   @Override
   public List<ForeignOperation> foreignOperations(
       String group, Instant until, int offset, int limit) {
-    Binds binds = page(group, until, offset, limit);
-    context.verifyStore();
-    return context.query(ScopedSql.USE_SCOPE, ConflictGroupSql.OPERATIONS, binds).stream()
-        .map(operations)
-        .toList();
+    return new ForeignOperations(context)
+        .list(ConflictGroupSql.OPERATIONS, page(group, until, offset, limit));
+  }
+
+  @Override
+  public List<ForeignOperation> foreignOperationsWith(String reference) {
+    return new ForeignOperations(context).withReference(reference);
+  }
+
+  @Override
+  public CommandResult acknowledge(List<WorkConflict> conflicts, AuditInfo audit) {
+    return new StoreConflicts(context).acknowledge(conflicts, audit);
+  }
+
+  @Override
+  public CommandResult acknowledgeOperations(List<ForeignOperation> operations, AuditInfo audit) {
+    return new ForeignOperations(context).acknowledge(operations, audit);
   }
 
   @Override
