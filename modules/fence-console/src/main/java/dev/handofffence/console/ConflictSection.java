@@ -8,6 +8,7 @@ import dev.handofffence.tools.RecordedCommand;
 import dev.handofffence.tools.WorkDetails;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 
