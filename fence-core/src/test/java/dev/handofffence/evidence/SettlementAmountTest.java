@@ -106,6 +106,21 @@ class SettlementAmountTest {
   }
 
   @Test
+  void reportedAmount_isNoResult_andIsPurged() {
+    shop.attempt(ORDER, Reply.PAY_THEN_TIME_OUT);
+    shop.reconcile(false, applied(ORDER).amount(euros(5000)));
+    operator.acknowledge(operator.conflicts().getFirst(), AUDIT);
+    shop.run();
+    String amounts = "SELECT count(amount) FROM durable.outcome";
+    assertThat(shop.store.database.queryValue(amounts)).isEqualTo("1");
+    assertThat(shop.work(ORDER).result()).isEmpty();
+
+    shop.purge();
+
+    assertThat(shop.store.database.queryValue(amounts)).isEqualTo("0");
+  }
+
+  @Test
   void amountOfALineWithoutAJob_doesNotBecomeItsResult() throws Exception {
     shop.attempt("other");
     UUID key = shop.futureProviderKey(ORDER);

@@ -5,9 +5,20 @@ import org.jspecify.annotations.Nullable;
 /**
  * Records that something was checked or asked. The {@link Ledger} leaves notes out, so they never
  * change the effect.
+ *
+ * @param amount the stored form of the amount that a settlement report has booked, if it is noted
  */
-public record Note(Stamp stamp, Kind kind, @Nullable String reference, @Nullable String code)
+@SuppressWarnings("ArrayRecordComponent") // The array is never modified.
+public record Note(Stamp stamp, Kind kind, @Nullable String reference, @Nullable String code, byte @Nullable [] amount)
     implements Fact {
+
+  public Note(Stamp stamp, Kind kind, @Nullable String reference, @Nullable String code) {
+    this(stamp, kind, reference, code, null);
+  }
+
+  public Note withAmount(byte @Nullable [] stored) {
+    return new Note(stamp, kind, reference, code, stored);
+  }
 
   /** What a note says. */
   public enum Kind {

@@ -178,7 +178,7 @@ public record JobLines(
   }
 
   /** The direction is part of a line's status, so the sign says nothing more. */
-  private static boolean differs(Optional<Amount> reported, Amount expected) {
+  static boolean differs(Optional<Amount> reported, Amount expected) {
     return reported.isPresent()
         && (!reported.get().currency().equals(expected.currency())
             || reported.get().value().abs().compareTo(expected.value().abs()) != 0);

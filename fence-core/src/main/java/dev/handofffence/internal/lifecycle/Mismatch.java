@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What can be wrong with the lines of a settlement report, although their outcomes are right
- * (protocol section 5). Each is stored once for an operation, as a note that opens a conflict. It
+ * (protocol section 5). Each is stored once for an operation and amount, as a note that opens a conflict. It
  * changes no effect, and a repeated report does not reopen an acknowledged conflict.
  */
 enum Mismatch {

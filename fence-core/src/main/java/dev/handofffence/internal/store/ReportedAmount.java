@@ -8,8 +8,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the amount that a settlement report has booked, for its conflict. It takes the place of a
- * result, so that it is encrypted and purged like one.
+ * Stores the amount that a settlement report has booked, for its conflict. It is application data.
+ * A job's note has the {@linkplain Place#ofLabel place} of the job's own amount, and an unmatched
+ * fact that of its result.
  */
 public final class ReportedAmount {
 

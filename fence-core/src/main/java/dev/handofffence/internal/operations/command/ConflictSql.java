@@ -142,7 +142,7 @@ final class ConflictSql {
             .offset(inline(0)) // keeps the planner from joining whole tables
             .asTable("job");
     Table<?> outcome =
-        select(OUTCOME.SOURCE, OUTCOME.REFERENCE, OUTCOME.RESULT)
+        select(OUTCOME.SOURCE, OUTCOME.REFERENCE, OUTCOME.RESULT, OUTCOME.AMOUNT)
             .from(OUTCOME)
             .where(isJob(OUTCOME, scopeKey, workId))
             .and(OUTCOME.ENTRY.eq(entry))
@@ -177,8 +177,7 @@ final class ConflictSql {
   static WorkConflict read(WorkView job, Row row, StoreCipher cipher) {
     WorkConflict.Kind kind = Enums.of(WorkConflict.Kind.class, row.get(CONFLICT.KIND));
     Place place = Place.ofResult(ScopeKey.of(job.scope()), job.contract(), job.providerKey());
-    byte[] stored = row.get(OUTCOME.RESULT);
-    boolean isAmount = row.get(OUTCOME.SOURCE).equals("settlement"); // a line has no result
+    byte[] amount = kind == WorkConflict.Kind.AMOUNT_DIFFERS ? row.get(OUTCOME.AMOUNT) : null;
     return new Views.WorkConflict(
         job,
         row.get(CONFLICT.ENTRY),
@@ -187,7 +186,7 @@ final class ConflictSql {
         row.get(OPEN_CONFLICT.OPENED_AT),
         row.get(OUTCOME.SOURCE),
         Optional.ofNullable(row.get(OUTCOME.REFERENCE)),
-        Optional.ofNullable(isAmount ? null : stored).map(bytes -> cipher.display(place, bytes)),
-        ReportedAmount.open(cipher, place, kind == WorkConflict.Kind.AMOUNT_DIFFERS ? stored : null));
+        Optional.ofNullable(row.get(OUTCOME.RESULT)).map(bytes -> cipher.display(place, bytes)),
+        ReportedAmount.open(cipher, Place.ofLabel(place.scopeKey(), job.workId()), amount));
   }
 }
