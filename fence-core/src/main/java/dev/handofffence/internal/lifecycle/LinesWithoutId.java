@@ -57,7 +57,8 @@ final class LinesWithoutId {
     if (!ledger.hasSuccess()) {
       return returned.isEmpty() ? ledger.openOperation().stream().toList() : List.of();
     }
-    List<String> standing = names(ledger.operations().all().stream().filter(Operation::hasSuccess));
+    List<String> standing =
+        names(ledger.operations().all().stream().filter(ledger.operations()::hasSuccess));
     return standing.isEmpty()
         ? List.of()
         : Stream.concat(standing.stream(), returned.stream()).distinct().toList();
