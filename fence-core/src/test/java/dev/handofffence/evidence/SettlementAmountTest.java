@@ -147,7 +147,10 @@ class SettlementAmountTest {
     CommandResult preview = operator.dryRun().tools().conflictGroups().acknowledge(all, AUDIT);
     CommandResult result = operator.tools().conflictGroups().acknowledge(all, AUDIT);
 
-    assertThat(result).isEqualTo(preview).isEqualTo(CommandResult.of(3, Map.of(Problem.EVIDENCE_REQUIRED, 1L)));
+    for (CommandResult each : List.of(preview, result)) {
+      assertThat(each.changed()).isEqualTo(3);
+      assertThat(each.refused()).isEqualTo(Map.of(Problem.EVIDENCE_REQUIRED, 1L));
+    }
     assertThat(operator.tools().conflictGroups().acknowledge(all, AUDIT).changed()).isZero();
     assertThat(shop.conflicts("unknown")).contains(AMOUNT_DIFFERS);
     assertThat(shop.conflicts("a")).doesNotContain(AMOUNT_DIFFERS);

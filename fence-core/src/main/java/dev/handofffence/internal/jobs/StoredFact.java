@@ -38,8 +38,9 @@ public record StoredFact(FactKind kind, @Nullable String code) {
           "DUR\\d+|canceled_by_worker|send_time_limit_passed|account_changed_since_claim"
               + "|scope_unavailable");
 
-  private static final Map<Note.Kind, String> MISMATCHES =
+  private static final Map<Note.Kind, String> NOTE_CODES =
       Map.of(
+          Note.Kind.ONLY_STATUSES, "by_status_report",
           Note.Kind.LISTED_TWICE, "report_lists_it_twice",
           Note.Kind.OTHER_AMOUNT, "report_has_another_amount",
           Note.Kind.OTHER_AMOUNT_RETURNED, "report_returns_another_amount");
@@ -47,7 +48,7 @@ public record StoredFact(FactKind kind, @Nullable String code) {
   /** Returns how a fact is stored. */
   public static StoredFact of(Fact fact) {
     String code =
-        fact instanceof Note note ? MISMATCHES.getOrDefault(note.kind(), fact.code()) : fact.code();
+        fact instanceof Note note ? NOTE_CODES.getOrDefault(note.kind(), fact.code()) : fact.code();
     return new StoredFact(kindOf(fact), fact.is(Conclusion.RELEASED) ? RELEASED : code);
   }
 
@@ -109,9 +110,9 @@ public record StoredFact(FactKind kind, @Nullable String code) {
   }
 
   private Note listed(Fact.Stamp stamp, @Nullable String reference) {
-    for (Map.Entry<Note.Kind, String> mismatch : MISMATCHES.entrySet()) {
-      if (stamp.source() == Source.SETTLEMENT && mismatch.getValue().equals(code)) {
-        return new Note(stamp, mismatch.getKey(), reference, null);
+    for (Map.Entry<Note.Kind, String> coded : NOTE_CODES.entrySet()) {
+      if (stamp.source() == Source.SETTLEMENT && coded.getValue().equals(code)) {
+        return new Note(stamp, coded.getKey(), reference, null);
       }
     }
     return new Note(

@@ -24,6 +24,8 @@ public record Note(Stamp stamp, Kind kind, @Nullable String reference, @Nullable
   public enum Kind {
     /** A settlement report lists a success of the job that was already known. */
     LISTED,
+    /** The successes that were added with this note come from statuses, and not from a statement. */
+    ONLY_STATUSES,
     /** A settlement report lacks the job's success. */
     UNLISTED,
     /**

@@ -106,7 +106,12 @@ final class SearchPage {
             filter.changedSince().map(time -> reversalsNote()),
             notes(search, page).stream().map(note -> Html.of("<p>{}</p>", note)).toList(),
             results(search, page, isWhole, !namesJobs && page.matches().size() == 1),
-            page.next().map(next -> continuation(next, page)));
+            page.next().map(next -> continuation(next, page)),
+            Stream.of(SearchCriteria.KEY, SearchCriteria.REFERENCE)
+                .map(criteria::get)
+                .distinct()
+                .map(new ConflictsPage(context)::withReference)
+                .toList());
     return context.page(status, "/work", TITLE, Html.of("{}", content));
   }
 
