@@ -470,7 +470,7 @@ class ReportReleaseTest {
   void emptyReport_releasesNothing() {
     loseAPayout();
 
-    assertRefused(apply(), Problem.CONTRACT_NOT_IN_REPORT, Shop.CONTRACT, "--no-record");
+    assertRefused(apply(), Problem.CONTRACT_NOT_IN_REPORT, Shop.CONTRACT, "FailoverAdmin.release");
   }
 
   @Test
