@@ -1,9 +1,9 @@
 package dev.handofffence.tools;
 
 import dev.handofffence.Problem;
-import dev.handofffence.operator.CommandResult;
-import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.Provisional;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.ForeignOperation;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkOperator;

@@ -1,8 +1,5 @@
 package dev.handofffence.evidence;
 
-import dev.handofffence.Problem;
-import dev.handofffence.operator.CommandResult;
-import dev.handofffence.operator.WorkConflict;
 import static dev.handofffence.evidence.Shop.ORDER;
 import static dev.handofffence.operator.WorkConflict.Kind.AMOUNT_DIFFERS;
 import static dev.handofffence.operator.WorkConflict.Kind.DUPLICATE_EFFECT;
@@ -13,14 +10,17 @@ import static org.assertj.core.api.Assertions.tuple;
 import dev.handofffence.Amount;
 import dev.handofffence.Effect;
 import dev.handofffence.Outcome;
+import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.evidence.Bank.Reply;
 import dev.handofffence.fixture.Keys;
 import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.Settlement;
 import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.SettlementResult;
 import dev.handofffence.operator.SettlementResult.AmountDifference;
+import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import java.time.Duration;
@@ -129,7 +129,8 @@ class SettlementAmountTest {
     shop.attempt(ORDER);
 
     assertThat(shop.conflicts(ORDER)).isNotEmpty();
-    assertThat(shop.store.database.queryValue("SELECT count(result) FROM durable.outcome")).isEqualTo("0");
+    assertThat(shop.store.database.queryValue("SELECT count(result) FROM durable.outcome"))
+        .isEqualTo("0");
   }
 
   @Test
@@ -154,7 +155,9 @@ class SettlementAmountTest {
     assertThat(operator.tools().conflictGroups().acknowledge(all, AUDIT).changed()).isZero();
     assertThat(shop.conflicts("unknown")).contains(AMOUNT_DIFFERS);
     assertThat(shop.conflicts("a")).doesNotContain(AMOUNT_DIFFERS);
-    assertThat(shop.store.database.queryValue("SELECT count(DISTINCT xmin::text) = 1 FROM durable.work_event WHERE event = 'acknowledge'"))
+    assertThat(
+            shop.store.database.queryValue(
+                "SELECT count(DISTINCT xmin::text) = 1 FROM durable.work_event WHERE event = 'acknowledge'"))
         .startsWith("t");
   }
 
@@ -165,7 +168,8 @@ class SettlementAmountTest {
     List<String> orders = List.of("known", ORDER);
     operator
         .settlements()
-        .applyReport(Settlement.ofStatuses(Shop.CONTRACT), orders.stream().map(this::applied), AUDIT);
+        .applyReport(
+            Settlement.ofStatuses(Shop.CONTRACT), orders.stream().map(this::applied), AUDIT);
 
     assertThat(shop.reconcile(false).missing()).hasSize(2);
     assertThat(orders).map(shop::conflicts).containsOnly(List.of(WorkConflict.Kind.MISSING_EFFECT));

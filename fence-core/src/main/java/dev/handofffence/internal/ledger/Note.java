@@ -9,7 +9,12 @@ import org.jspecify.annotations.Nullable;
  * @param amount the stored form of the amount that a settlement report has booked, if it is noted
  */
 @SuppressWarnings("ArrayRecordComponent") // The array is never modified.
-public record Note(Stamp stamp, Kind kind, @Nullable String reference, @Nullable String code, byte @Nullable [] amount)
+public record Note(
+    Stamp stamp,
+    Kind kind,
+    @Nullable String reference,
+    @Nullable String code,
+    byte @Nullable [] amount)
     implements Fact {
 
   public Note(Stamp stamp, Kind kind, @Nullable String reference, @Nullable String code) {
@@ -24,7 +29,9 @@ public record Note(Stamp stamp, Kind kind, @Nullable String reference, @Nullable
   public enum Kind {
     /** A settlement report lists a success of the job that was already known. */
     LISTED,
-    /** The successes that were added with this note come from statuses, and not from a statement. */
+    /**
+     * The successes that were added with this note come from statuses, and not from a statement.
+     */
     ONLY_STATUSES,
     /** A settlement report lacks the job's success. */
     UNLISTED,

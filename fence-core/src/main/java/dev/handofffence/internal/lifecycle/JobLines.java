@@ -1,7 +1,5 @@
 package dev.handofffence.internal.lifecycle;
 
-import java.util.LinkedHashMap;
-import java.util.Map;
 import dev.handofffence.Amount;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.internal.ledger.Fact;
@@ -10,7 +8,9 @@ import dev.handofffence.operator.SettlementLine;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -216,7 +216,11 @@ public record JobLines(
     Map<List<Object>, SettlementLine> sums = new LinkedHashMap<>();
     for (SettlementLine line : lines) {
       sums.merge(
-          List.of(line.reference(), line.providerKey(), LineFacts.kindOf(line), line.amount().map(Amount::currency)),
+          List.of(
+              line.reference(),
+              line.providerKey(),
+              LineFacts.kindOf(line),
+              line.amount().map(Amount::currency)),
           line,
           (one, other) ->
               one.amount()

@@ -17,7 +17,8 @@ import java.util.function.Function;
  * @param seal returns the stored form of an amount
  * @param open returns the amount of a stored form, unless there is none or it cannot be read
  */
-public record NotedAmounts(Job job, Function<Amount, byte[]> seal, Function<Note, Optional<Amount>> open) {
+public record NotedAmounts(
+    Job job, Function<Amount, byte[]> seal, Function<Note, Optional<Amount>> open) {
 
   /** Returns the facts of a job's lines, with one note for each amount that is not noted yet. */
   public List<Fact> addTo(List<Fact> facts, JobLines listed) {
@@ -40,7 +41,9 @@ public record NotedAmounts(Job job, Function<Amount, byte[]> seal, Function<Note
     List<SettlementLine> lines =
         switch (note.kind()) {
           case OTHER_AMOUNT ->
-              listed.differing().stream().filter(line -> !listed.undecided().contains(line)).toList();
+              listed.differing().stream()
+                  .filter(line -> !listed.undecided().contains(line))
+                  .toList();
           case OTHER_AMOUNT_RETURNED -> listed.undecided();
           default -> List.of();
         };
@@ -58,6 +61,8 @@ public record NotedAmounts(Job job, Function<Amount, byte[]> seal, Function<Note
             fact instanceof Note known
                 && known.kind() == note.kind()
                 && Objects.equals(known.reference(), note.reference())
-                && open.apply(known).filter(it -> !JobLines.differs(Optional.of(it), amount)).isPresent());
+                && open.apply(known)
+                    .filter(it -> !JobLines.differs(Optional.of(it), amount))
+                    .isPresent());
   }
 }

@@ -203,7 +203,9 @@ class BankStatementTest {
   void conflicts_showTheirAmounts_andABulkAcknowledgmentItsLargest() throws IOException {
     send("19.99 EUR T-1");
     String fees = IntStream.range(0, 600).mapToObj(n -> "F" + n + ",-0.10\n").collect(joining());
-    apply("reference,amount\nT-1,-19.49\nBIG,-1.00\nBIG,-4999.00\n" + fees, "--currency EUR" + DEBITS);
+    apply(
+        "reference,amount\nT-1,-19.49\nBIG,-1.00\nBIG,-4999.00\n" + fees,
+        "--currency EUR" + DEBITS);
 
     assertThat(shell.fence("conflicts", "list", "--reference", "T-1").out())
         .containsPattern("AMOUNT_DIFFERS .* EUR -19.49 +EUR 19.99")
@@ -213,7 +215,8 @@ class BankStatementTest {
         .hasLineCount(2);
 
     Shell.Result closed =
-        shell.fence("conflicts acknowledge --kind FOREIGN_OPERATION --reason fees --yes".split(" "));
+        shell.fence(
+            "conflicts acknowledge --kind FOREIGN_OPERATION --reason fees --yes".split(" "));
     assertThat(closed.err()).containsPattern("EUR 5060.00 +EUR -5000.00 +BIG");
     assertThat(closed.out()).contains("601 changed");
     assertThat(shell.fence("conflicts", "list").out()).hasLineCount(2);

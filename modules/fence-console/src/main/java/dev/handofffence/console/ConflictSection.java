@@ -135,7 +135,7 @@ final class ConflictSection implements Submission {
                     Layout.detail("Job", context.link(conflict.work())),
                     Layout.detail("Conflict", Labels.conflict(conflict.kind())),
                     conflict.reference().map(id -> Layout.detail("Reference", Labels.code(id))),
-amounts(conflict),
+                    amounts(conflict),
                     Layout.detail("Do first", Labels.advice(conflict.kind())))))
         .inScopes(Stream.of(conflict.work().scope()))
         .boundTo(conflict.recordedAt(), conflict.work().effect());

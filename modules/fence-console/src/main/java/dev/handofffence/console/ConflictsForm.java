@@ -1,19 +1,19 @@
 package dev.handofffence.console;
 
-import java.util.TreeMap;
-import java.util.Comparator;
-import java.util.Collections;
-import java.math.BigDecimal;
 import dev.handofffence.Amount;
 import dev.handofffence.Problem;
 import dev.handofffence.tools.ConflictGroups;
 import dev.handofffence.tools.RecordedCommand;
+import java.math.BigDecimal;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /** Acknowledges one conflict of a group, or up to 1,000 of them. */
@@ -47,7 +47,18 @@ record ConflictsForm(PageContext context) implements Submission {
     return context.form(
         ConflictsPage.PATH,
         subject(group, conflict.id(), time, time),
-        Html.hidden(Map.of("group", group, IDS, conflict.id(), FROM, time, UNTIL, time, "skip", skip.map(String::valueOf).orElse(""))),
+        Html.hidden(
+            Map.of(
+                "group",
+                group,
+                IDS,
+                conflict.id(),
+                FROM,
+                time,
+                UNTIL,
+                time,
+                "skip",
+                skip.map(String::valueOf).orElse(""))),
         Html.button("acknowledge", "Acknowledge"));
   }
 
@@ -105,7 +116,10 @@ record ConflictsForm(PageContext context) implements Submission {
                 conflicts.stream()
                     .map(each ->
                         List.<Object>of(
-                            each.subject(), each.detail(), each.amounts(), Labels.timestamp(each.recordedAt())))
+                            each.subject(),
+                            each.detail(),
+                            each.amounts(),
+                            Labels.timestamp(each.recordedAt())))
                     .toList()));
     return isDangerous
         ? Plan.dangerous(
@@ -128,7 +142,8 @@ record ConflictsForm(PageContext context) implements Submission {
     return byCurrency.entrySet().stream()
         .map(entry -> {
           List<OpenConflict> lines = entry.getValue();
-          BigDecimal sum = lines.stream().map(ConflictsForm::size).reduce(BigDecimal.ZERO, BigDecimal::add);
+          BigDecimal sum =
+              lines.stream().map(ConflictsForm::size).reduce(BigDecimal.ZERO, BigDecimal::add);
           OpenConflict largest = Collections.max(lines, Comparator.comparing(ConflictsForm::size));
           return Html.of(
               "<p>Total of {}: <strong>{}</strong>. Largest: <strong>{}</strong>, {}</p>",
@@ -146,7 +161,8 @@ record ConflictsForm(PageContext context) implements Submission {
 
   @Override
   public Map<Problem, Long> execute() {
-    OpenConflict.acknowledge(context, ConflictsPage.group(context).map(this::selected).orElse(List.of()));
+    OpenConflict.acknowledge(
+        context, ConflictsPage.group(context).map(this::selected).orElse(List.of()));
     return Map.of();
   }
 

@@ -22,7 +22,7 @@ record ConflictsPage(PageContext context) {
   private static final int ROWS_ON_PROBLEMS = 10;
   private static final int ROWS = 100;
   private static final List<String> WITHOUT_JOB =
- List.of("Reference", "Job type", "Amount", "Reported", "Next step");
+      List.of("Reference", "Job type", "Amount", "Reported", "Next step");
 
   /** Finds the group that the request names, unless all its conflicts are closed. */
   static Optional<ConflictGroups.Group> group(PageContext context) {
@@ -86,9 +86,21 @@ record ConflictsPage(PageContext context) {
         title,
         Labels.badge("plain", Labels.count(group.count())),
         OpenConflict.advice(group),
-        Layout.table(title, columns(group), rows.stream().map(each -> row(group.id(), group.kind().isPresent(), each, Optional.of(offset).filter(_ -> !isBeginning))).toList()),
+        Layout.table(
+            title,
+            columns(group),
+            rows.stream()
+                .map(each ->
+                    row(
+                        group.id(),
+                        group.kind().isPresent(),
+                        each,
+                        Optional.of(offset).filter(_ -> !isBeginning)))
+                .toList()),
         offset > 0
-            ? Html.of("<p>{}</p>", context.link(url(group.id(), Math.max(0, offset - limit)), "Previous page"))
+            ? Html.of(
+                "<p>{}</p>",
+                context.link(url(group.id(), Math.max(0, offset - limit)), "Previous page"))
             : Html.EMPTY,
         hasMore
             ? Html.of(
@@ -109,19 +121,23 @@ record ConflictsPage(PageContext context) {
         : WITHOUT_JOB;
   }
 
-  private List<Object> row(String group, boolean hasJob, OpenConflict conflict, Optional<Integer> skip) {
+  private List<Object> row(
+      String group, boolean hasJob, OpenConflict conflict, Optional<Integer> skip) {
     Object step =
         !hasJob
             ? new ConflictsForm(context).forOne(group, conflict, skip)
             : conflict.isResolutionRequired() ? "Record the outcome" : "Check and acknowledge";
     return List.of(
-        conflict.subject(), conflict.detail(), conflict.amounts(), Labels.timestamp(conflict.recordedAt()), step);
+        conflict.subject(),
+        conflict.detail(),
+        conflict.amounts(),
+        Labels.timestamp(conflict.recordedAt()),
+        step);
   }
 
   String url(String group, int offset) {
     return context.url(
         PATH,
-        new TreeMap<>(
-            Map.of("group", group, "skip", offset == 0 ? "" : String.valueOf(offset))));
+        new TreeMap<>(Map.of("group", group, "skip", offset == 0 ? "" : String.valueOf(offset))));
   }
 }

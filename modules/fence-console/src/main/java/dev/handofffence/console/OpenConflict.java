@@ -1,19 +1,17 @@
 package dev.handofffence.console;
 
-import java.util.UUID;
-import java.util.Map;
-import dev.handofffence.Problem;
-import dev.handofffence.FenceException;
 import dev.handofffence.Amount;
-import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.FenceException;
+import dev.handofffence.Problem;
 import dev.handofffence.operator.ForeignOperation;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkView;
 import dev.handofffence.tools.ConflictGroups;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.function.Consumer;
+import java.util.UUID;
 
 /**
  * A conflict with or without a job, as the lists and their form need it.
@@ -51,7 +49,8 @@ record OpenConflict(
     boolean showsScopes = context.showsScopes();
     Map<UUID, Amount> amounts = amounts(context, conflicts);
     return conflicts.stream()
-        .map(each -> of(context, each, Optional.ofNullable(amounts.get(each.work().workId())), showsScopes))
+        .map(each ->
+            of(context, each, Optional.ofNullable(amounts.get(each.work().workId())), showsScopes))
         .toList();
   }
 
@@ -80,7 +79,11 @@ record OpenConflict(
   }
 
   private static <T> List<T> sources(List<OpenConflict> conflicts, Class<T> type) {
-    return conflicts.stream().map(OpenConflict::source).filter(type::isInstance).map(type::cast).toList();
+    return conflicts.stream()
+        .map(OpenConflict::source)
+        .filter(type::isInstance)
+        .map(type::cast)
+        .toList();
   }
 
   /** Returns the amount that it is about: the report's, or else its job's. */
@@ -107,7 +110,8 @@ record OpenConflict(
                 + " If its job was lost or is a duplicate, correct your application's records, or refund it.");
   }
 
-  private static OpenConflict of(PageContext context, WorkConflict conflict, Optional<Amount> expected, boolean showsScopes) {
+  private static OpenConflict of(
+      PageContext context, WorkConflict conflict, Optional<Amount> expected, boolean showsScopes) {
     WorkView job = conflict.work();
     return new OpenConflict(
         job.workId() + "/" + conflict.number(),
@@ -117,7 +121,9 @@ record OpenConflict(
         Html.of("{}{}", context.link(job), Labels.scope(job.scope(), showsScopes)),
         Html.of("{}", conflict.reference().map(Labels::code)),
         conflict.isResolutionRequired(),
-        conflict.reportedAmount().filter(_ -> context.readsPayloads()), expected, conflict);
+        conflict.reportedAmount().filter(_ -> context.readsPayloads()),
+        expected,
+        conflict);
   }
 
   private static OpenConflict of(
@@ -145,6 +151,8 @@ record OpenConflict(
             String.join(", ", operation.contracts()),
             operation.scope().filter(scope -> showsScopes).map(" in scope "::concat)),
         false,
-        operation.amount().filter(_ -> context.readsPayloads()), Optional.empty(), operation);
+        operation.amount().filter(_ -> context.readsPayloads()),
+        Optional.empty(),
+        operation);
   }
 }

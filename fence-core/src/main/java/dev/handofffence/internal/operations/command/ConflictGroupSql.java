@@ -72,7 +72,9 @@ final class ConflictGroupSql {
 
   /** The columns that {@link ForeignOperationSql#read} needs. */
   static final List<Field<?>> OPERATION_COLUMNS =
-      Stream.<Field<?>>concat(Stream.of(OPEN_FOREIGN_OPERATION.fields()), Stream.of(GROUP_OF_OPERATION.as(ID))).toList();
+      Stream.<Field<?>>concat(
+              Stream.of(OPEN_FOREIGN_OPERATION.fields()), Stream.of(GROUP_OF_OPERATION.as(ID)))
+          .toList();
 
   static final Statement COUNT = count();
 

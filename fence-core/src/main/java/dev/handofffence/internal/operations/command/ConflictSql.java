@@ -1,14 +1,10 @@
 package dev.handofffence.internal.operations.command;
 
-import dev.handofffence.internal.store.ReportedAmount;
-import dev.handofffence.internal.sql.ArrayTable;
-import dev.handofffence.internal.sql.ArrayColumn;
 import static dev.handofffence.generated.Tables.CONFLICT;
 import static dev.handofffence.generated.Tables.DISPATCH;
 import static dev.handofffence.generated.Tables.OPEN_CONFLICT;
 import static dev.handofffence.generated.Tables.OUTCOME;
 import static dev.handofffence.internal.sql.Columns.column;
-import static dev.handofffence.internal.store.ScopedSql.isBoundJob;
 import static dev.handofffence.internal.store.ScopedSql.isJob;
 import static org.jooq.impl.DSL.coalesce;
 import static org.jooq.impl.DSL.deleteFrom;
@@ -23,12 +19,15 @@ import dev.handofffence.internal.command.CommandSql;
 import dev.handofffence.internal.operations.query.OperatorContext;
 import dev.handofffence.internal.operations.query.WorkViewSql;
 import dev.handofffence.internal.operations.view.Views;
+import dev.handofffence.internal.sql.ArrayColumn;
+import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Enums;
 import dev.handofffence.internal.sql.PlannerSql;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.SessionSettings;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.Place;
+import dev.handofffence.internal.store.ReportedAmount;
 import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.StoreCipher;
@@ -166,7 +165,8 @@ final class ConflictSql {
         name("deleted")
             .as(
                 deleteFrom(CONFLICT)
-.using(SELECTED.table()).where(isSelected())
+                    .using(SELECTED.table())
+                    .where(isSelected())
                     .returning(
                         CONFLICT.WORK_ID, CONFLICT.KIND, inline(0).as(DISPATCH.LEASE_GENERATION)));
     Field<String> kind = column(deleted, CONFLICT.KIND);

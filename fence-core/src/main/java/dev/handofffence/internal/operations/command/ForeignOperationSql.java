@@ -1,54 +1,33 @@
 package dev.handofffence.internal.operations.command;
 
-import dev.handofffence.internal.store.StoreCipher;
-import dev.handofffence.internal.store.ScopeKey;
-import dev.handofffence.internal.store.ReportedAmount;
-import dev.handofffence.internal.store.Place;
-import static dev.handofffence.generated.Tables.ALL_PROVIDER_KEYS;
-import static dev.handofffence.generated.Tables.ALL_REFERENCES;
-import static dev.handofffence.generated.Tables.CONTRACT;
 import static dev.handofffence.generated.Tables.OPEN_FOREIGN_OPERATION;
-import static dev.handofffence.generated.Tables.PERMIT;
 import static dev.handofffence.generated.Tables.UNMATCHED_OUTCOME;
-import static dev.handofffence.generated.Tables.WORK;
-import static dev.handofffence.generated.Tables.WORK_STATE;
 import static dev.handofffence.internal.jobs.MatchSql.ALL_SCOPES;
-import static dev.handofffence.internal.sql.Columns.column;
-import static dev.handofffence.internal.sql.Columns.named;
 import static dev.handofffence.internal.sql.Conditions.isTrue;
 import static dev.handofffence.internal.store.ScopedSql.SCOPE_KEY;
 import static org.jooq.impl.DSL.any;
-import static org.jooq.impl.DSL.coalesce;
-import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
-import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.row;
 import static org.jooq.impl.DSL.select;
-import static org.jooq.impl.DSL.selectDistinct;
 import static org.jooq.impl.DSL.update;
-import static org.jooq.impl.DSL.when;
+
 import dev.handofffence.generated.enums.FactKind;
-import dev.handofffence.generated.enums.PermitState;
 import dev.handofffence.internal.command.CommandSql;
-import dev.handofffence.internal.ledger.Permit;
 import dev.handofffence.internal.operations.view.Views;
-import dev.handofffence.internal.sql.ArrayColumn;
-import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
+import dev.handofffence.internal.store.Place;
+import dev.handofffence.internal.store.ReportedAmount;
+import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.ScopedSql;
-import dev.handofffence.internal.store.ServerSql;
+import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.operator.ForeignOperation;
-import dev.handofffence.operator.SettlementLine;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import org.jooq.Condition;
-import org.jooq.Field;
 import org.jooq.Param;
-import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
 /** Lists and acknowledges the foreign operations, which are the facts without a job. */
@@ -123,8 +102,7 @@ final class ForeignOperationSql {
         Optional.ofNullable(scope),
         List.of(row.get(foreign.CONTRACTS).split(",", -1)),
         row.get(foreign.RECORDED_AT),
-ReportedAmount.open(cipher, place, row.get(foreign.AMOUNT)),
-row.get(ConflictGroupSql.ID));
+        ReportedAmount.open(cipher, place, row.get(foreign.AMOUNT)),
+        row.get(ConflictGroupSql.ID));
   }
-
 }

@@ -1,5 +1,7 @@
 package dev.handofffence.internal.operations.command;
 
+import static dev.handofffence.generated.Tables.UNMATCHED_OUTCOME;
+
 import dev.handofffence.internal.command.Command;
 import dev.handofffence.internal.command.CommandSql;
 import dev.handofffence.internal.jdbc.LockTimeouts;
@@ -25,8 +27,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
-
-import static dev.handofffence.generated.Tables.UNMATCHED_OUTCOME;
 
 /** Lists and acknowledges the conflicts without a job (protocol section 5). */
 public record ForeignOperations(OperatorContext context) {
@@ -71,12 +71,16 @@ public record ForeignOperations(OperatorContext context) {
 
   public CommandResult acknowledge(List<ForeignOperation> operations, AuditInfo audit) {
     if (context.dryRun()) {
-      return CommandResult.of(operations.stream().distinct().filter(this::isOpen).count(), Map.of());
+      return CommandResult.of(
+          operations.stream().distinct().filter(this::isOpen).count(), Map.of());
     }
     Command command = context.command("acknowledge_operation", audit);
     long closed = 0;
     for (List<ForeignOperation> ofScope :
-        operations.stream().distinct().collect(Collectors.groupingBy(ForeignOperation::scope)).values()) {
+        operations.stream()
+            .distinct()
+            .collect(Collectors.groupingBy(ForeignOperation::scope))
+            .values()) {
       for (List<ForeignOperation> batch :
           OperatorContext.batches(ofScope, StoreConflicts.PER_TRANSACTION)) {
         closed +=
@@ -96,7 +100,8 @@ public record ForeignOperations(OperatorContext context) {
   }
 
   /** Closes operations of one scope. Retention deletes them, so each gets its own audit record. */
-  private static int close(Connection transaction, List<ForeignOperation> operations, Command command)
+  private static int close(
+      Connection transaction, List<ForeignOperation> operations, Command command)
       throws SQLException {
     String scope = operations.getFirst().scope().orElse(null);
     Change.Audit by = command.forHistory();
@@ -114,12 +119,14 @@ public record ForeignOperations(OperatorContext context) {
             RoundTrip.execute(transaction, change, binds)
                 .of(ForeignOperationSql.ACKNOWLEDGE_FOREIGN)
                 .map(row -> row.get(UNMATCHED_OUTCOME.ID)));
-    List<ForeignOperation> closed = operations.stream().filter(each -> ids.contains(each.id())).toList();
+    List<ForeignOperation> closed =
+        operations.stream().filter(each -> ids.contains(each.id())).toList();
     for (List<ForeignOperation> part : OperatorContext.batches(closed, RECORDS_PER_ROUND_TRIP)) {
       RoundTrip records = new RoundTrip();
       for (ForeignOperation each : part) {
         command
-            .withArguments("id=" + each.id() + each.reference().map(" reference="::concat).orElse(""))
+            .withArguments(
+                "id=" + each.id() + each.reference().map(" reference="::concat).orElse(""))
             .record(records, scope);
       }
       records.send(transaction);

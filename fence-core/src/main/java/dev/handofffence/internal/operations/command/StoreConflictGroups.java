@@ -1,16 +1,15 @@
 package dev.handofffence.internal.operations.command;
 
-import dev.handofffence.operator.CommandResult;
-import dev.handofffence.operator.AuditInfo;
 import static dev.handofffence.generated.Tables.OPEN_CONFLICT;
 
 import dev.handofffence.internal.jobs.MatchSql;
 import dev.handofffence.internal.operations.query.OperatorContext;
 import dev.handofffence.internal.sql.Binds;
-import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Script;
 import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.validation.Arguments;
+import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.CommandResult;
 import dev.handofffence.operator.ForeignOperation;
 import dev.handofffence.operator.WorkConflict;
 import dev.handofffence.operator.WorkView;
@@ -19,7 +18,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
-import java.util.function.Function;
 
 /** The implementation of {@link ConflictGroups}. */
 public record StoreConflictGroups(OperatorContext context) implements ConflictGroups {
