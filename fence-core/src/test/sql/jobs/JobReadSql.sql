@@ -183,7 +183,8 @@ select
   found.reference,
   found.code,
   found.result,
-  found.destination
+  found.destination,
+  found.amount
 from
   unnest(cast(
     :job_scope_key
@@ -212,7 +213,8 @@ from
       durable.outcome.reference,
       durable.outcome.code,
       durable.outcome.result,
-      durable.outcome.destination
+      durable.outcome.destination,
+      durable.outcome.amount
     from durable.outcome
     where (
       durable.outcome.scope_key = job.scope_key

@@ -549,6 +549,7 @@ insert into durable.outcome (
   reference,
   code,
   result,
+  amount,
   failover_id,
   provider_safety,
   destination,
@@ -566,6 +567,7 @@ select
   bound.reference,
   bound.code,
   bound.result,
+  bound.amount,
   bound.failover_id,
   cast(bound.provider_safety as durable.provider_safety),
   bound.destination,
@@ -613,6 +615,10 @@ from unnest(
     as bytea[]
   ),
   cast(
+    :bound_amount
+    as bytea[]
+  ),
+  cast(
     :bound_failover_id
     as int[]
   ),
@@ -643,6 +649,7 @@ from unnest(
   reference,
   code,
   result,
+  amount,
   failover_id,
   provider_safety,
   destination,

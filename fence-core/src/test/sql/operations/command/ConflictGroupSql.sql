@@ -6,6 +6,7 @@ select
   reported.source,
   reported.reference,
   reported.result,
+  reported.amount,
   job.work_id,
   job.provider_key,
   job.scope_id,
@@ -248,7 +249,7 @@ from
     offset 0 rows
   ) as job,
   lateral (
-    select durable.outcome.source, durable.outcome.reference, durable.outcome.result
+    select durable.outcome.source, durable.outcome.reference, durable.outcome.result, durable.outcome.amount
     from durable.outcome
     where (
       durable.outcome.scope_key = newest.scope_key
@@ -349,7 +350,21 @@ select
   durable.open_foreign_operation.reference,
   durable.open_foreign_operation.provider_key,
   durable.open_foreign_operation.contracts,
-  durable.open_foreign_operation.recorded_at
+  durable.open_foreign_operation.recorded_at,
+  durable.open_foreign_operation.amount,
+  pg_catalog.concat_ws(
+    '/',
+    durable.open_foreign_operation.contracts,
+    durable.open_foreign_operation.source,
+    case
+      when durable.open_foreign_operation.provider_key is not null then 'keyed'
+    end,
+    case
+      when durable.open_foreign_operation.kind in (
+        cast('rejected' as durable.fact_kind), cast('reversed' as durable.fact_kind)
+      ) then 'rejected'
+    end
+  ) as group_id
 from durable.open_foreign_operation
 where (
   durable.open_foreign_operation.recorded_at <= cast(:until_time as timestamp with time zone)

@@ -2,10 +2,17 @@
 with
   deleted as (
     delete from durable.conflict
+    using unnest(cast(
+      :closing_work_id
+      as uuid[]
+    ), cast(
+      :closing_entry
+      as int[]
+    )) with ordinality as closing (work_id, entry, ordinality)
     where (
       durable.conflict.scope_key = :scope_key
-      and durable.conflict.work_id = cast(:work_id as uuid)
-      and durable.conflict.entry = :entry
+      and durable.conflict.work_id = closing.work_id
+      and durable.conflict.entry = closing.entry
       and durable.conflict.kind = :conflict_kind
     )
     returning
@@ -47,6 +54,7 @@ select
   reported.source,
   reported.reference,
   reported.result,
+  reported.amount,
   job.work_id,
   job.provider_key,
   job.scope_id,
@@ -273,7 +281,7 @@ from
     offset 0 rows
   ) as job,
   lateral (
-    select durable.outcome.source, durable.outcome.reference, durable.outcome.result
+    select durable.outcome.source, durable.outcome.reference, durable.outcome.result, durable.outcome.amount
     from durable.outcome
     where (
       durable.outcome.scope_key = newest.scope_key
@@ -292,6 +300,7 @@ select
   reported.source,
   reported.reference,
   reported.result,
+  reported.amount,
   job.work_id,
   job.provider_key,
   job.scope_id,
@@ -521,7 +530,7 @@ from
     offset 0 rows
   ) as job,
   lateral (
-    select durable.outcome.source, durable.outcome.reference, durable.outcome.result
+    select durable.outcome.source, durable.outcome.reference, durable.outcome.result, durable.outcome.amount
     from durable.outcome
     where (
       durable.outcome.scope_key = newest.scope_key
@@ -531,6 +540,28 @@ from
     offset 0 rows
   ) as reported
 order by newest.opened_at desc, newest.job_id desc, newest.entry desc, newest.kind desc;
+
+-- ConflictSql.STILL_OPEN
+select closing.ordinality
+from
+  unnest(cast(
+    :closing_work_id
+    as uuid[]
+  ), cast(
+    :closing_entry
+    as int[]
+  )) with ordinality as closing (work_id, entry, ordinality),
+  lateral (
+    select durable.conflict.entry
+    from durable.conflict
+    where (
+      durable.conflict.scope_key = :scope_key
+      and durable.conflict.work_id = closing.work_id
+      and durable.conflict.entry = closing.entry
+      and durable.conflict.kind = :conflict_kind
+    )
+    offset 0 rows
+  ) as found;
 
 -- ConflictSql.USE_SCOPES
 select

@@ -1,17 +1,3 @@
--- SettlementSql.ACKNOWLEDGE_FOREIGN
-update durable.unmatched_outcome
-set
-  acknowledged_at = pg_catalog.clock_timestamp(),
-  check_at = null,
-  actor = :actor,
-  reason = :reason
-where (
-  durable.unmatched_outcome.scope_key = :scope_key
-  and durable.unmatched_outcome.id = cast(:outcome_id as uuid)
-  and ((durable.unmatched_outcome.acknowledged_at is null) is true)
-)
-returning durable.unmatched_outcome.scope_key;
-
 -- SettlementSql.DESCRIBE
 select found.work_id, found.contract_name, found.idempotency_key, found.reference
 from
@@ -30,14 +16,6 @@ from
   ) as found
 order by job.ordinality;
 
--- SettlementSql.FIND_FOREIGN
-select durable.open_foreign_operation.id
-from durable.open_foreign_operation
-where (
-  durable.open_foreign_operation.recorded_at = cast(:recorded_at as timestamp with time zone)
-  and durable.open_foreign_operation.id = cast(:outcome_id as uuid)
-);
-
 -- SettlementSql.KNOWN_CONTRACTS
 select distinct durable.contract.name
 from durable.contract
@@ -54,22 +32,6 @@ select (
   from durable.server
   where durable.server.singleton
 ) as failover_no;
-
--- SettlementSql.LIST_FOREIGN
-select
-  durable.open_foreign_operation.scope_id,
-  durable.open_foreign_operation.id,
-  durable.open_foreign_operation.source,
-  durable.open_foreign_operation.kind,
-  durable.open_foreign_operation.code,
-  durable.open_foreign_operation.reference,
-  durable.open_foreign_operation.provider_key,
-  durable.open_foreign_operation.contracts,
-  durable.open_foreign_operation.recorded_at
-from durable.open_foreign_operation
-where (durable.open_foreign_operation.recorded_at, durable.open_foreign_operation.id) < (cast(:recorded_at as timestamp with time zone), cast(:outcome_id as uuid))
-order by durable.open_foreign_operation.recorded_at desc, durable.open_foreign_operation.id desc
-fetch next :limit rows only;
 
 -- SettlementSql.MATCH
 select line.ordinality, jobs.scope_key, jobs.work_id, jobs.contract_name
