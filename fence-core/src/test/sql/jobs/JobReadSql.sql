@@ -35,6 +35,7 @@ select
   found.blocked,
   found.ordering_position,
   found.ordering_key,
+  found.was_spared,
   found.lookup_ruled_out
 from
   unnest(cast(
@@ -81,6 +82,7 @@ from
       durable.dispatch.blocked,
       durable.dispatch.ordering_position,
       durable.dispatch.ordering_key,
+      durable.dispatch.was_spared,
       durable.dispatch.lookup_ruled_out
     from durable.dispatch
     where (

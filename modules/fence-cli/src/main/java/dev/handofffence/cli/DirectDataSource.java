@@ -1,17 +1,31 @@
 package dev.handofffence.cli;
 
 import java.io.IOException;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.postgresql.ds.PGSimpleDataSource;
 
 /**
  * A data source without a pool. It wraps a failure to connect in a {@link NotConnectedException},
  * so that callers can distinguish it from the failure of a statement.
+ *
+ * <p>Like psql, it gives each of several servers its own timeout and its own line of {@code
+ * ~/.pgpass}. The driver does neither.
  */
 final class DirectDataSource extends PGSimpleDataSource {
 
   private static final long serialVersionUID = 1L;
+
+  /** The index of the server that answered last, so that a silent one delays only one login. */
+  private volatile int first;
 
   private boolean switchesRole;
 
@@ -45,11 +59,39 @@ final class DirectDataSource extends PGSimpleDataSource {
   }
 
   private Connection connect() throws SQLException {
-    try {
-      return super.getConnection();
-    } catch (SQLException e) {
-      throw new NotConnectedException(e);
+    List<SQLException> failures = new ArrayList<>();
+    String[] hosts = getServerNames();
+    int start = first;
+    for (String kind : kindsOfServer()) {
+      for (int i = 0; i < hosts.length; i++) {
+        int index = (start + i) % hosts.length;
+        try {
+          String url =
+              "%s%shost=%s&port=%s&targetServerType=%s"
+                  .formatted(
+                      getUrl(),
+                      getUrl().contains("?") ? "&" : "?",
+                      URLEncoder.encode(hosts[index], StandardCharsets.UTF_8),
+                      getPortNumbers()[index],
+                      kind);
+          Connection connection = DriverManager.getConnection(url, getUser(), getPassword());
+          first = index;
+          return connection;
+        } catch (SQLException e) {
+          failures.add(e);
+        }
+      }
     }
+    throw new NotConnectedException(failures, ClientKey.remedy(getSslKey()));
+  }
+
+  /** The driver would take any single server for a preferred one. */
+  private List<String> kindsOfServer() {
+    return switch (getTargetServerType()) {
+      case "preferPrimary" -> List.of("primary", "any");
+      case "preferSecondary", "preferSlave" -> List.of("secondary", "any");
+      case String kind -> List.of(kind);
+    };
   }
 
   /** The server is unreachable or has refused the login, which it can do with many SQLSTATEs. */
@@ -57,8 +99,13 @@ final class DirectDataSource extends PGSimpleDataSource {
 
     private static final long serialVersionUID = 1L;
 
-    private NotConnectedException(SQLException cause) {
-      super(describe(cause), cause.getSQLState(), cause);
+    private NotConnectedException(List<SQLException> failures, Optional<String> remedy) {
+      super(
+          Stream.concat(failures.stream().map(NotConnectedException::describe), remedy.stream())
+              .distinct()
+              .collect(Collectors.joining("\n")),
+          failures.getLast().getSQLState(),
+          failures.getLast());
     }
 
     /** For an unknown host or a timeout, the driver says only that the attempt failed. */

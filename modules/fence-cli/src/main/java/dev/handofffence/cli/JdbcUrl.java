@@ -35,6 +35,28 @@ record JdbcUrl(String address, Map<String, String> parameters) {
     return get(PGProperty.SSL_MODE).or(() -> ssl.map(on -> "verify-full"));
   }
 
+  private boolean hasSeveralServers() {
+    return get(PGProperty.PG_HOST).orElse("").contains(",");
+  }
+
+  /**
+   * Whether an application with this URL never gets past a silent first server. The driver shares
+   * one connect timeout among all servers, so it must try them in random order.
+   */
+  boolean staysOnASilentServer() {
+    return hasSeveralServers()
+        && !Boolean.parseBoolean(get(PGProperty.LOAD_BALANCE_HOSTS).orElse("false"));
+  }
+
+  /** Returns the URL with which an application finds the primary after a failover. */
+  JdbcUrl forApplication() {
+    return hasSeveralServers()
+        ? withDefault(PGProperty.TARGET_SERVER_TYPE, "primary")
+            .with(PGProperty.LOAD_BALANCE_HOSTS, "true")
+            .withDefault(PGProperty.CONNECT_TIMEOUT, "3")
+        : this;
+  }
+
   JdbcUrl with(PGProperty property, String value) {
     Map<String, String> all = new LinkedHashMap<>(parameters);
     all.put(property.getName(), URLEncoder.encode(value, StandardCharsets.UTF_8));
