@@ -8,7 +8,9 @@ import dev.handofffence.operator.SettlementLine;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -176,7 +178,7 @@ public record JobLines(
   }
 
   /** The direction is part of a line's status, so the sign says nothing more. */
-  private static boolean differs(Optional<Amount> reported, Amount expected) {
+  static boolean differs(Optional<Amount> reported, Amount expected) {
     return reported.isPresent()
         && (!reported.get().currency().equals(expected.currency())
             || reported.get().value().abs().compareTo(expected.value().abs()) != 0);
@@ -204,6 +206,32 @@ public record JobLines(
                     List.of(
                         line.lineId(), line.reference(), LineFacts.kindOf(line), line.amount())))
         .toList();
+  }
+
+  /**
+   * Adds up the lines without a job that become one fact, such as a payment and its fee under one
+   * ID. The conflict would otherwise show only the amount of the first.
+   */
+  public static List<SettlementLine> summed(List<SettlementLine> lines) {
+    Map<List<Object>, SettlementLine> sums = new LinkedHashMap<>();
+    for (SettlementLine line : lines) {
+      sums.merge(
+          List.of(
+              line.reference(),
+              line.providerKey(),
+              LineFacts.kindOf(line),
+              line.amount().map(Amount::currency)),
+          line,
+          (one, other) ->
+              one.amount()
+                  .map(first ->
+                      Amount.of(
+                          first.value().add(other.amount().orElseThrow().value()),
+                          first.currency().getCurrencyCode()))
+                  .map(one::amount)
+                  .orElse(one));
+    }
+    return List.copyOf(sums.values());
   }
 
   /**
