@@ -270,15 +270,16 @@ class StoredFormatsTest {
 
   @Tag("slow")
   @ParameterizedTest
-  @CsvSource({"0 seconds, false", "2 days, true"})
-  void snapshotThatIsMigratedAfterItsRestore_isACopy(String age, boolean isCopy)
+  @CsvSource({"2, 0 seconds, false", "2, 2 days, true", "1, 2 days, true"})
+  void snapshotThatIsMigratedAfterItsRestore_isACopy(int format, String age, boolean isCopy)
       throws IOException {
-    try (ReleasedStore store = new ReleasedStore("format-1/plain")) {
+    try (ReleasedStore store = new ReleasedStore("format-" + format + "/plain")) {
       store.execute(
           """
           DELETE FROM durable.server_start;
-          INSERT INTO durable.worker (worker_id, display_name, epoch) VALUES (gen_random_uuid(), 'billing-7', gen_random_uuid())
-          """);
+          INSERT INTO durable.worker (worker_id, display_name, epoch, schema_version) VALUES (gen_random_uuid(), 'billing-7', gen_random_uuid(), %d)
+          """
+              .formatted(format));
       store.letPass(age);
 
       Shop.store(store.url).deploy();
