@@ -63,7 +63,10 @@ record DefaultStatusDescription(String text, Optional<Instant> until) implements
           untimed(
               job.blockedBy()
                   .map(key -> "Blocked by " + key + ", which has the same ordering key")
-                  .orElse("Next in line, and waiting for a worker to unblock it"));
+                  .orElse(
+                      job.orderingKey().isPresent()
+                          ? "Next in line, and waiting for a worker to unblock it"
+                          : "Waiting, because a job that it replaces may have had its effect"));
       case QUEUED, RETRYING ->
           job.isDue()
               ? untimed("Waiting for a free worker that runs this type of job")

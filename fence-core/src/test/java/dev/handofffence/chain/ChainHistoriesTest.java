@@ -141,7 +141,10 @@ class ChainHistoriesTest {
     paysLateAndIsResolved(1);
     order.operator.conflicts().forEach(conflict -> order.operator.acknowledge(conflict, WHY));
 
-    order.operator.settlements().applyReport(Settlement.ofStatuses(order.card.name()), paid(2), WHY);
+    order
+        .operator
+        .settlements()
+        .applyReport(Settlement.ofStatuses(order.card.name()), paid(2), WHY);
     order.queue.cancel(order.card, KEY);
 
     assertThat(order.conflicts()).isEmpty();
@@ -156,7 +159,10 @@ class ChainHistoriesTest {
     order.books.add(1);
     order.books.add(2);
 
-    order.operator.settlements().applyReport(Settlement.ofStatuses(order.card.name()), paid(1, 2), WHY);
+    order
+        .operator
+        .settlements()
+        .applyReport(Settlement.ofStatuses(order.card.name()), paid(1, 2), WHY);
     order.resolve(1);
     order.resolve(2);
 

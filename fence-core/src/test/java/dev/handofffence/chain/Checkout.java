@@ -1,6 +1,5 @@
 package dev.handofffence.chain;
 
-import java.util.concurrent.ConcurrentSkipListMap;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.Effect;
@@ -28,6 +27,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.IntConsumer;
 import java.util.function.IntPredicate;
@@ -198,7 +198,9 @@ public final class Checkout {
   /** An operator asks the bank about a disputed job. */
   public void resolve(int job) {
     Outcome<String> truth =
-        books.contains(job) ? Outcome.applied("paid", reference(job)) : Outcome.rejected("declined");
+        books.contains(job)
+            ? Outcome.applied("paid", reference(job))
+            : Outcome.rejected("declined");
     assertThat(operator.resolve(filter(job), truth, WHY).changed()).isOne();
   }
 

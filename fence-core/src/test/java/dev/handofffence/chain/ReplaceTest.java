@@ -1,6 +1,5 @@
 package dev.handofffence.chain;
 
-import dev.handofffence.Work;
 import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
 import static dev.handofffence.ReplaceResult.Status.ALREADY_REPLACED;
 import static dev.handofffence.ReplaceResult.Status.MAY_HAVE_EFFECT;
@@ -13,6 +12,7 @@ import dev.handofffence.Outcome;
 import dev.handofffence.Problem;
 import dev.handofffence.ReplaceResult;
 import dev.handofffence.RetryPolicy;
+import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExit;
@@ -37,7 +37,9 @@ import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** Tests what {@code replace} accepts, and the job that it makes. A payload is the bank's answer. */
+/**
+ * Tests what {@code replace} accepts, and the job that it makes. A payload is the bank's answer.
+ */
 class ReplaceTest {
   private static final WorkContract<String, String> CARD =
       WorkContract.of("card", String.class, String.class, MANUAL_RESOLUTION);
@@ -74,7 +76,8 @@ class ReplaceTest {
 
   @Test
   void keys_areStableAndDifferEvenIfTheOldOnesAreEqual() {
-    Stream.of("order", "x".repeat(185), "x".repeat(186)).forEach(key -> enqueue(CARD, key, "decline"));
+    Stream.of("order", "x".repeat(185), "x".repeat(186))
+        .forEach(key -> enqueue(CARD, key, "decline"));
     enqueue(DEBIT, "order", "decline");
     run();
 
@@ -179,8 +182,7 @@ class ReplaceTest {
     run();
     RetryPolicy once = RetryPolicy.maxAttempts(1);
     queue.replaceAll(
-        CARD,
-        Stream.of("a", "b").map(key -> DEBIT.request(key, key).retryPolicy(once)).toList());
+        CARD, Stream.of("a", "b").map(key -> DEBIT.request(key, key).retryPolicy(once)).toList());
     List<String> authorized = new CopyOnWriteArrayList<>();
     List<String> books = new CopyOnWriteArrayList<>();
     WorkDefinition<String, String> file =
@@ -192,7 +194,9 @@ class ReplaceTest {
               }
               if (isSecond) {
                 String first = authorized.getFirst();
-                CompletableFuture.runAsync(() -> queue.reportOutcome(CARD, "card-" + first, Outcome.applied("paid"))).join();
+                CompletableFuture.runAsync(
+                        () -> queue.reportOutcome(CARD, "card-" + first, Outcome.applied("paid")))
+                    .join();
               }
               return true;
             })

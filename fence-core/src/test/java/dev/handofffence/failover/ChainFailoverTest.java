@@ -1,6 +1,5 @@
 package dev.handofffence.failover;
 
-import static org.assertj.core.api.Assertions.fail;
 import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
 import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 import static dev.handofffence.ReplaceResult.Status.MAY_HAVE_EFFECT;
@@ -8,14 +7,15 @@ import static dev.handofffence.ReplaceResult.Status.REPLACED;
 import static dev.handofffence.chain.Checkout.WHY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.fail;
 
 import dev.handofffence.Effect;
 import dev.handofffence.FenceException;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.chain.Checkout;
+import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.operator.Settlement;
 import dev.handofffence.operator.SettlementAdmin;
-import dev.handofffence.fixture.DurableDatabase;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -69,14 +69,16 @@ class ChainFailoverTest extends ReplicatedStore {
       settlements.foreignOperations().forEach(each -> settlements.acknowledge(each, WHY));
       release(order);
     }
-    assertThatThrownBy(() -> replacementLost.queue.enqueueAndCommit(replacementLost.card.request(lostKey, "10 EUR")))
+    assertThatThrownBy(() ->
+            replacementLost.queue.enqueueAndCommit(replacementLost.card.request(lostKey, "10 EUR")))
         .hasMessageContaining("replace the job before it");
     otherPayload.payload = "10 EUR, with another card";
     assertThat(otherContract.replace(1, otherContract.debit)).isEqualTo(MAY_HAVE_EFFECT);
     lost.forEach(order -> assertThat(order.replace(1, order.card)).isEqualTo(REPLACED));
 
     for (Checkout order :
-        List.of(nothingLost, paymentLost, callbackLost, replacementLost, otherPayload, otherContract)) {
+        List.of(
+            nothingLost, paymentLost, callbackLost, replacementLost, otherPayload, otherContract)) {
       order.later();
       release(order);
       order.later();
