@@ -116,20 +116,26 @@ order by durable.failover.failover_id;
 -- JobReadSql.LOCK[0]
 select 1 as one
 from
-  (
-    select job.scope_key, job.work_id, job.operations, job.ordinality
-    from unnest(cast(
-      :job_scope_key
-      as bigint[]
-    ), cast(
-      :job_work_id
-      as uuid[]
-    ), cast(
-      :job_operations
-      as text[]
-    )) with ordinality as job (scope_key, work_id, operations, ordinality)
-    order by job.scope_key, job.work_id
-  ) as job,
+  (with recursive job (scope_key, work_id) as
+(select job.scope_key, job.work_id
+  from unnest(cast(
+    :job_scope_key
+    as bigint[]
+  ), cast(
+    :job_work_id
+    as uuid[]
+  ), cast(
+    :job_operations
+    as text[]
+  )) with ordinality as job (scope_key, work_id, operations, ordinality) union all select job.scope_key, later.replaced_by from job, lateral (select durable.work.replaced_by
+  from durable.work
+  where (
+    durable.work.scope_key = job.scope_key
+    and durable.work.work_id = job.work_id
+    and durable.work.replaced_by is not null
+  )
+  offset 0 rows) later)
+select * from job order by 1, 2) as job,
   lateral (
     select 1 as one
     from durable.work
@@ -143,20 +149,26 @@ from
 -- JobReadSql.LOCK[1]
 select 1 as one
 from
-  (
-    select job.scope_key, job.work_id, job.operations, job.ordinality
-    from unnest(cast(
-      :job_scope_key
-      as bigint[]
-    ), cast(
-      :job_work_id
-      as uuid[]
-    ), cast(
-      :job_operations
-      as text[]
-    )) with ordinality as job (scope_key, work_id, operations, ordinality)
-    order by job.scope_key, job.work_id
-  ) as job,
+  (with recursive job (scope_key, work_id) as
+(select job.scope_key, job.work_id
+  from unnest(cast(
+    :job_scope_key
+    as bigint[]
+  ), cast(
+    :job_work_id
+    as uuid[]
+  ), cast(
+    :job_operations
+    as text[]
+  )) with ordinality as job (scope_key, work_id, operations, ordinality) union all select job.scope_key, later.replaced_by from job, lateral (select durable.work.replaced_by
+  from durable.work
+  where (
+    durable.work.scope_key = job.scope_key
+    and durable.work.work_id = job.work_id
+    and durable.work.replaced_by is not null
+  )
+  offset 0 rows) later)
+select * from job order by 1, 2) as job,
   lateral (
     select 1 as one
     from durable.dispatch
@@ -567,6 +579,9 @@ select
   found.work_id,
   found.ordering_key,
   found.code,
+  found.replaces,
+  found.replaced_by,
+  found.earlier_effect,
   found.job_contract_key,
   found.is_purged,
   found.is_scope_disabled,
@@ -609,6 +624,9 @@ from (
     w.work_id,
     w.ordering_key,
     w.code,
+    w.replaces,
+    w.replaced_by,
+    w.earlier_effect,
     w.job_contract_key,
     w.is_purged,
     w.is_scope_disabled,
@@ -645,6 +663,9 @@ from (
         durable.work.work_id,
         durable.work.ordering_key,
         durable.work.code,
+        durable.work.replaces,
+        durable.work.replaced_by,
+        durable.work.earlier_effect,
         durable.work.contract_key as job_contract_key,
         (durable.work.payload is null) as is_purged,
         (

@@ -245,6 +245,7 @@ insert into durable.dispatch (
   rejected,
   effect,
   may_send,
+  blocked,
   has_outcome,
   reference,
   repeat_until,
@@ -280,6 +281,7 @@ select
   bound.rejected,
   cast(bound.effect as durable.effect),
   bound.may_send,
+  bound.blocked,
   bound.has_outcome,
   bound.reference,
   bound.repeat_until,
@@ -402,6 +404,10 @@ from unnest(
     as boolean[]
   ),
   cast(
+    :bound_blocked
+    as boolean[]
+  ),
+  cast(
     :bound_has_outcome
     as boolean[]
   ),
@@ -447,6 +453,7 @@ from unnest(
   rejected,
   effect,
   may_send,
+  blocked,
   has_outcome,
   reference,
   repeat_until,
@@ -942,6 +949,7 @@ set
   rejected = bound.rejected,
   effect = cast(bound.effect as durable.effect),
   may_send = bound.may_send,
+  blocked = bound.blocked,
   has_outcome = bound.has_outcome,
   reference = bound.reference,
   repeat_until = bound.repeat_until,
@@ -1064,6 +1072,10 @@ from unnest(
     as boolean[]
   ),
   cast(
+    :bound_blocked
+    as boolean[]
+  ),
+  cast(
     :bound_has_outcome
     as boolean[]
   ),
@@ -1109,6 +1121,7 @@ from unnest(
   rejected,
   effect,
   may_send,
+  blocked,
   has_outcome,
   reference,
   repeat_until,
@@ -1118,6 +1131,34 @@ from unnest(
 where (
   (durable.dispatch.scope_key = any (array [bound.scope_key]))
   and durable.dispatch.work_id = bound.work_id
+  and ((bound.work_id in (
+    select pg_catalog.unnest(cast(
+      coalesce(
+        pg_catalog.current_setting('durable.accepted_jobs', true),
+        ''
+      )
+      as uuid[]
+    ))
+  )) is true)
+);
+
+-- JobSql.UPDATE_EARLIER_EFFECTS[0]
+update durable.work
+set
+  earlier_effect = cast(bound.earlier_effect as durable.effect)
+from unnest(cast(
+  :bound_scope_key
+  as bigint[]
+), cast(
+  :bound_work_id
+  as uuid[]
+), cast(
+  :bound_earlier_effect
+  as text[]
+)) with ordinality as bound (scope_key, work_id, earlier_effect, ordinality)
+where (
+  (durable.work.scope_key = any (array [bound.scope_key]))
+  and durable.work.work_id = bound.work_id
   and ((bound.work_id in (
     select pg_catalog.unnest(cast(
       coalesce(

@@ -107,6 +107,10 @@ select
       select durable.pending_failover()
     )
   end is not null) as has_pending_failover,
+  (
+    durable.work.replaces is not null
+    or durable.work.replaced_by is not null
+  ) as is_in_chain,
   durable.work_state.ambiguous,
   durable.work_state.is_current,
   durable.work_state.revision
