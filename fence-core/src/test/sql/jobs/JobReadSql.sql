@@ -239,7 +239,8 @@ select
   found.window_start,
   found.window_end,
   found.destination,
-  found.handed_off
+  found.handed_off,
+  found.file
 from
   unnest(cast(
     :job_scope_key
@@ -276,7 +277,17 @@ from
           and not (durable.handoff.awaits_file)
         )
         fetch next 1 rows only
-      ) is not null) as handed_off
+      ) is not null) as handed_off,
+      (
+        select durable.handoff.file_id
+        from durable.handoff
+        where (
+          durable.handoff.scope_key = job.scope_key
+          and durable.handoff.work_id = job.work_id
+          and durable.handoff.lease_generation = durable.permit.lease_generation
+          and durable.handoff.handoff_id = 0
+        )
+      ) as file
     from durable.permit
     where (
       durable.permit.scope_key = job.scope_key

@@ -21,9 +21,17 @@ import tools.jackson.databind.json.JsonMapper;
 @ConditionalOnProperty("bank.files-url")
 class FileBank {
 
-  record Line(String endToEndId, String iban, long cents) {}
+  /** Refuses what the bank's format does not allow, as a library for SEPA files does. */
+  record Line(String endToEndId, String iban, long cents) {
+    Line {
+      if (!iban.matches("\\S{1,34}")) {
+        throw new IllegalArgumentException("An IBAN has 1 to 34 characters, and no spaces");
+      }
+    }
+  }
 
-  record Status(String id, String endToEndId, long cents, String status, String reason) {}
+  record Status(
+      String id, String fileId, String endToEndId, long cents, String status, String reason) {}
 
   private record PaymentFile(String id, List<Line> lines) {}
 

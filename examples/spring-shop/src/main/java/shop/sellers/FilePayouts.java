@@ -8,25 +8,24 @@ import dev.handofffence.Evidence;
 import dev.handofffence.LookupDelay;
 import dev.handofffence.Outcome;
 import dev.handofffence.Schedule;
+import dev.handofffence.TransferStatus;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExit;
-import dev.handofffence.operator.AuditInfo;
-import dev.handofffence.operator.Settlement;
-import dev.handofffence.operator.SettlementLine;
-import dev.handofffence.operator.WorkFilter;
-import dev.handofffence.operator.WorkOperator;
+import dev.handofffence.WorkQueue;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
 import org.jooq.DSLContext;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
@@ -49,6 +48,11 @@ class FilePayouts {
   static final WorkContract<String, Void> REPORT =
       WorkContract.of("read-statuses", String.class, Void.class, IDEMPOTENT);
 
+  // The payee's account is wrong, closed or blocked.
+  static final Set<String> FINAL_REASONS = Set.of("AC01", "AC04", "AC06");
+
+  private static final Logger LOG = LoggerFactory.getLogger(FilePayouts.class);
+
   private final FileBank bank;
 
   FilePayouts(FileBank bank) {
@@ -58,23 +62,21 @@ class FilePayouts {
   @Bean
   WorkDefinition<Payout, Void> paySeller() {
     return WorkDefinition.of(PAYOUT)
-        .authorizeWith(this::iban)
+        .authorizeWith(this::line)
         .sendBatch(5000, Duration.ofSeconds(30), this::upload)
-        .reconcile(LookupDelay.atMost(Duration.ofDays(4)), (job, cancellation) -> find(job))
+        .reconcile(LookupDelay.unbounded(), (job, cancellation) -> find(job))
         .onCompletion(this::recordEffect);
   }
 
-  Optional<String> iban(DSLContext tx, Work<Payout, Void> job) {
+  Optional<Line> line(DSLContext tx, Work<Payout, Void> job) {
     String query = "SELECT iban FROM sellers WHERE id = ? AND NOT blocked FOR NO KEY UPDATE";
-    return tx.fetchOptional(query, job.payload().seller()).map(row -> row.get(0, String.class));
+    return tx.fetchOptional(query, job.payload().seller())
+        .map(row -> new Line(endToEndId(job), row.get(0, String.class), job.payload().cents()));
   }
 
-  Function<Work<Payout, Void>, WorkExit<Void>> upload(Map<Work<Payout, Void>, String> ibans)
-      throws IOException {
-    List<Line> lines = new ArrayList<>();
-    ibans.forEach((job, iban) -> lines.add(new Line(endToEndId(job), iban, job.payload().cents())));
-    String fileId = UUID.randomUUID().toString();
-    int status = bank.upload(fileId, lines);
+  Function<Work<Payout, Void>, WorkExit<Void>> upload(
+      String fileId, Map<Work<Payout, Void>, Line> lines) throws IOException {
+    int status = bank.upload(fileId, List.copyOf(lines.values()));
     return job ->
         switch (status) {
           case 202 -> Outcome.accepted(Duration.ofDays(5));
@@ -115,23 +117,22 @@ class FilePayouts {
   }
 
   @Bean
-  WorkDefinition<String, Void> readStatuses(WorkOperator operator) {
-    return WorkDefinition.of(REPORT).execute(job -> applyStatuses(operator));
+  WorkDefinition<String, Void> readStatuses(WorkQueue queue) {
+    return WorkDefinition.of(REPORT).execute(job -> applyStatuses(queue));
   }
 
-  Outcome<Void> applyStatuses(WorkOperator operator) throws IOException {
-    List<Status> statuses = bank.statusesSince(Instant.now().minus(Duration.ofDays(7)));
-    if (!statuses.isEmpty()) { // the check refuses a contract that has never had a job
-      var report = Settlement.ofStatuses(PAYOUT.name());
-      var lines = statuses.stream().map(this::line);
-      operator.settlements().applyReport(report, lines, AuditInfo.reason("the bank's statuses"));
-    }
+  Outcome<Void> applyStatuses(WorkQueue queue) throws IOException {
+    List<Status> lastWeek = bank.statusesSince(Instant.now().minus(Duration.ofDays(7)));
+    List<TransferStatus> statuses = lastWeek.stream().map(this::status).toList();
+    queue
+        .reportStatuses(PAYOUT, FINAL_REASONS, statuses)
+        .forEach(status -> LOG.warn("Not applied: {}", status));
     return Outcome.applied(null);
   }
 
-  SettlementLine line(Status transfer) {
-    SettlementLine line =
-        SettlementLine.of(outcome(transfer)).amount(Amount.ofMinorUnits(transfer.cents(), "EUR"));
-    return WorkFilter.parseId(transfer.endToEndId()).map(line::providerKey).orElse(line);
+  TransferStatus status(Status transfer) {
+    return TransferStatus.of(transfer.endToEndId(), outcome(transfer))
+        .amount(Amount.ofMinorUnits(transfer.cents(), "EUR"))
+        .inFile(transfer.fileId());
   }
 }

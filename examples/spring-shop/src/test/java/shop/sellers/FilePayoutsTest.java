@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.tuple;
 import static shop.sellers.FilePayouts.PAYOUT;
 
 import dev.handofffence.Effect;
-import dev.handofffence.Evidence;
 import dev.handofffence.Schedule;
 import dev.handofffence.Work;
 import dev.handofffence.WorkDefinition;
@@ -115,7 +114,7 @@ class FilePayoutsTest {
     bank.nextDay();
     bank.returnPartly(100);
 
-    worker.advance(Duration.ofDays(4));
+    worker.advance(Duration.ofDays(6));
 
     assertThat(worker.enqueued(PAYOUT))
         .extracting(Work::effect)
@@ -137,6 +136,17 @@ class FilePayoutsTest {
   }
 
   @Test
+  void badIban_stopsOnlyItsPayout() {
+    db.execute("update sellers set iban = 'not an IBAN' where id = 2");
+    payThreeSellers();
+
+    cutOff();
+
+    assertThat(bank.books()).extracting(Entry::iban).containsExactlyInAnyOrder("iban-1", "iban-3");
+    assertThat(worker.enqueued(PAYOUT).get(1).effect()).isEqualTo(Effect.NO);
+  }
+
+  @Test
   void cancellationAfterTheUpload_isTooLate() {
     List<String> ids = payThreeSellers();
     cutOff();
@@ -150,7 +160,7 @@ class FilePayoutsTest {
   }
 
   @Test
-  void lostResponse_isSettledByTheReport_andItsDeclineByALaterLookup() {
+  void lostResponse_isSettledByTheReport() {
     db.execute("update sellers set iban = 'closed' where id = 2");
     bank.setMode(Mode.LOSE_RESPONSE);
     payThreeSellers();
@@ -161,8 +171,6 @@ class FilePayoutsTest {
     bank.nextDay();
     readStatuses();
 
-    assertThat(payouts()).containsExactly("YES", "", "YES");
-    worker.advance(Duration.ofDays(5));
     assertThat(payouts()).containsExactly("YES", "NO AC04", "YES");
     assertThat(bank.fileSizes()).containsExactly(3);
     assertAgreement();
@@ -176,6 +184,8 @@ class FilePayoutsTest {
     bank.nextDay();
 
     worker.advance(Duration.ofDays(2));
+    assertThat(payouts()).containsExactly("YES", "", "YES");
+    worker.advance(Duration.ofDays(4));
 
     assertThat(payouts()).containsExactly("YES", "NO AC04", "YES");
     assertAgreement();
@@ -189,12 +199,12 @@ class FilePayoutsTest {
     bank.setMode(Mode.NORMAL);
     worker.advance(Duration.ofDays(5));
     assertThat(bank.books()).isEmpty();
-    assertThat(worker.enqueued(PAYOUT)).allMatch(job -> job.code().orElse("").equals("not_found"));
+    assertThat(operator.list(WorkFilter.all().needingAttention(), 10)).hasSize(3);
 
-    operator.resolve(
-        WorkFilter.all().contract(PAYOUT.name()),
-        Evidence.ruledOut(),
-        AuditInfo.reason("the bank never got the file"));
+    String file =
+        db.queryForObject(
+            "select distinct code from durable.work_history where event = 'in_file'", String.class);
+    operator.files().ruleOut(file, AuditInfo.reason("the bank never got the file"));
     worker.advance(Duration.ofHours(1));
     bank.nextDay();
     readStatuses();

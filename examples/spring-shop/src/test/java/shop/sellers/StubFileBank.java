@@ -29,10 +29,16 @@ public final class StubFileBank implements AutoCloseable {
 
   /** A line in the bank's books. */
   record Entry(
-      String id, String endToEndId, String iban, long cents, String status, String reason) {
+      String id,
+      String fileId,
+      String endToEndId,
+      String iban,
+      long cents,
+      String status,
+      String reason) {
 
     Entry with(String newStatus, String newReason) {
-      return new Entry(id, endToEndId, iban, cents, newStatus, newReason);
+      return new Entry(id, fileId, endToEndId, iban, cents, newStatus, newReason);
     }
   }
 
@@ -82,8 +88,8 @@ public final class StubFileBank implements AutoCloseable {
 
   /** Takes back only a part of every payment. */
   synchronized void returnPartly(long cents) {
-    books.replaceAll(
-        each -> new Entry(each.id, each.endToEndId, each.iban, cents, "returned", "AC06"));
+    books.replaceAll(each ->
+        new Entry(each.id, each.fileId, each.endToEndId, each.iban, cents, "returned", "AC06"));
   }
 
   public synchronized List<Integer> fileSizes() {
@@ -130,7 +136,7 @@ public final class StubFileBank implements AutoCloseable {
     files.add(file);
     for (Line line : file.lines) {
       String id = "tr_" + UUID.randomUUID();
-      books.add(0, new Entry(id, line.endToEndId, line.iban, line.cents, "received", ""));
+      books.add(0, new Entry(id, file.id, line.endToEndId, line.iban, line.cents, "received", ""));
     }
   }
 

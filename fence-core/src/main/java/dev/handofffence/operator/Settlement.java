@@ -3,6 +3,7 @@ package dev.handofffence.operator;
 import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
+import dev.handofffence.WorkQueue;
 import dev.handofffence.internal.validation.Arguments;
 import java.time.Instant;
 import java.util.Optional;
@@ -44,7 +45,7 @@ public sealed interface Settlement permits DefaultSettlement {
     Instant start = Arguments.startTime("from", from);
     Instant end = Arguments.startTime("to", to);
     Arguments.period(start, end);
-    return new DefaultSettlement(contracts, start, end, Optional.empty(), false);
+    return new DefaultSettlement(contracts, start, end, Optional.empty(), Set.of());
   }
 
   /**
@@ -67,32 +68,24 @@ public sealed interface Settlement permits DefaultSettlement {
    * @throws FenceException {@link Problem#INVALID_REQUEST} if there is no contract
    */
   static Settlement ofStatuses(Set<String> contracts) {
-    return new DefaultSettlement(contracts, Instant.EPOCH, Instant.EPOCH, Optional.empty(), false);
+    return new DefaultSettlement(
+        contracts, Instant.EPOCH, Instant.EPOCH, Optional.empty(), Set.of());
   }
 
   /**
-   * States that this status report answers the requests that got no answer, as when it quotes the
-   * ID of the jobs' latest file, whose upload timed out. A decline alone never ends such a request,
-   * because it can be about another one. With this statement, a job that the report lists only as
-   * rejected or reversed gets an operator's finding that it was rejected, and so the effect {@code
-   * NO}.
+   * Declares the reasons for which a rejected or reversed line ends a job's only call at once, even
+   * if that call got no answer. They mean the same as for {@link WorkQueue#reportStatuses}, and do
+   * not apply to a job that an ignored line may be about.
    *
-   * <p><b>If the statement is false, a retry can pay twice.</b> Do not make it for the refusal of a
-   * duplicate file, whose first copy can still pay.
-   *
-   * <p>A job is left to its reconciler or an operator if it has made more calls than it has
-   * declines, if its lines were known before its last call, if an ignored line may be about it, if
-   * a failover may have lost an attempt, or if its worker has not reported how the call ended.
-   *
-   * @return a copy with this statement
-   * @throws FenceException {@link Problem#INVALID_REQUEST} unless this is a {@linkplain
-   *     #ofStatuses(String) status report}
+   * @param codes the codes that every copy of a request would get, such as that of a closed
+   *     account. <b>With any other code, a job can end with {@code NO} and then be paid.</b>
+   * @return a copy with these reasons, besides any earlier ones
    */
   @CheckReturnValue
-  Settlement conclusive();
+  Settlement finalReasons(Set<String> codes);
 
-  /** {@return whether the report is {@linkplain #conclusive stated} to answer all requests} */
-  boolean isConclusive();
+  /** {@return the {@linkplain #finalReasons(Set) final reasons}; none by default} */
+  Set<String> finalReasons();
 
   /**
    * Restricts the report to one scope, such as a tenant with its own account at the provider.

@@ -234,7 +234,7 @@ class SettlementAmountTest {
     "payment; return fee, UNKNOWN",
     "payment; return; fee, UNKNOWN",
     "payment; fee, YES",
-    "fee; payment, UNKNOWN"
+    "fee; payment, YES"
   })
   void feeWithTheJobsKey_isNotItsPayment(String reports, Effect effect) {
     shop.deploy(Shop.contract(ProviderSafety.RECONCILE_BEFORE_RETRY).amount(order -> euros(1000)));

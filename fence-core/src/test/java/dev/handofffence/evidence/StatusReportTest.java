@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -57,38 +58,39 @@ class StatusReportTest {
           .provider(Provider.named("bank").circuitBreaker(10_000, Duration.ofSeconds(1)));
 
   private final Settlement statuses = Settlement.ofStatuses(contract.name());
+  private final Settlement withFinalReasons = statuses.finalReasons(Set.of("closed", "bad_file"));
 
   @Test
   void afterAnAcknowledgment_everyMemberIsSettled() {
     List<UUID> file = upload("a", 6, ACCEPTS);
 
-    SettlementResult result = apply(statuses, file, StatusReportTest::mixed);
+    SettlementResult result = apply(withFinalReasons, file, StatusReportTest::mixed);
 
     assertThat(result.agrees()).isTrue();
     assertThat(result.resolved()).isEqualTo(4);
     assertThat(jobs())
         .isEqualTo(Map.of("SUCCEEDED YES", 2L, "FAILED NO", 2L, "PENDING UNKNOWN", 2L));
 
-    apply(statuses, file, i -> SettlementLine.reversed("closed", "tx-" + i));
+    apply(withFinalReasons, file, i -> SettlementLine.reversed("closed", "tx-" + i));
 
     assertThat(jobs()).isEqualTo(Map.of("SUCCEEDED NO", 2L, "FAILED NO", 4L));
     assertThat(operator.conflicts()).isEmpty();
   }
 
   @Test
-  void afterALostResponse_declinesNeedTheStatement() {
+  void afterALostResponse_declinesNeedAFinalReason() {
     List<UUID> file = upload("a", 6, TIMES_OUT);
 
     apply(statuses, file, StatusReportTest::mixed);
     assertThat(jobs())
         .isEqualTo(Map.of("SUCCEEDED YES", 2L, "SUSPENDED UNKNOWN", 2L, "PENDING UNKNOWN", 2L));
 
-    SettlementResult result = apply(statuses.conclusive(), file, StatusReportTest::mixed);
+    SettlementResult result = apply(withFinalReasons, file, StatusReportTest::mixed);
     assertThat(result.resolved()).isEqualTo(2);
     assertThat(jobs())
         .isEqualTo(Map.of("SUCCEEDED YES", 2L, "FAILED NO", 2L, "PENDING UNKNOWN", 2L));
 
-    apply(statuses.conclusive(), file, i -> SettlementLine.reversed("closed", "tx-" + i));
+    apply(withFinalReasons, file, i -> SettlementLine.reversed("closed", "tx-" + i));
     assertThat(jobs()).isEqualTo(Map.of("SUCCEEDED NO", 2L, "FAILED NO", 4L));
     assertThat(operator.conflicts()).isEmpty();
   }
@@ -96,17 +98,17 @@ class StatusReportTest {
   @Test
   void rejectedFile_failsItsMembers_butNotTheirRetries() {
     List<UUID> file = upload("a", 3, TIMES_OUT);
-    apply(statuses.conclusive(), file, i -> SettlementLine.rejected("bad_file", "file-1"));
+    apply(withFinalReasons, file, i -> SettlementLine.rejected("bad_file", "file-1"));
     assertThat(operator.list(WorkFilter.all(), 10))
         .allSatisfy(job -> assertThat(job.code()).contains("bad_file"));
     assertThat(operator.retry(WorkFilter.all().includingRejected(), AUDIT).changed()).isEqualTo(3);
     send(TIMES_OUT);
 
-    apply(statuses.conclusive(), file, i -> SettlementLine.rejected("bad_file", "file-1"));
+    apply(withFinalReasons, file, i -> SettlementLine.rejected("bad_file", "file-1"));
     assertThat(jobs()).isEqualTo(Map.of("SUSPENDED UNKNOWN", 3L));
 
-    apply(statuses.conclusive(), file, i -> SettlementLine.rejected("bad_file", "file-2"));
-    assertThat(jobs()).isEqualTo(Map.of("FAILED NO", 3L));
+    apply(withFinalReasons, file, i -> SettlementLine.rejected("bad_file", "file-2"));
+    assertThat(jobs()).as("a line names no file").isEqualTo(Map.of("SUSPENDED UNKNOWN", 3L));
   }
 
   @Test
@@ -125,7 +127,7 @@ class StatusReportTest {
 
   /** The report has both files, and the mapping ignores the status of the second one's lines. */
   @Test
-  void jobInAnIgnoredLine_isNotFailedByAConclusiveReport() {
+  void jobInAnIgnoredLine_isNotFailedByAFinalReason() {
     List<UUID> file = upload("a", 3, () -> Outcome.rejected("bad_file", "file-1"));
     operator.retry(WorkFilter.all().includingRejected(), AUDIT);
     send(TIMES_OUT);
@@ -134,17 +136,17 @@ class StatusReportTest {
             lines(file, i -> SettlementLine.rejected("bad_file", "first-" + i)),
             lines(file, i -> SettlementLine.ignored("second-" + i)));
 
-    operator.settlements().applyReport(statuses.conclusive(), report, AUDIT);
+    operator.settlements().applyReport(withFinalReasons, report, AUDIT);
 
     assertThat(jobs()).isEqualTo(Map.of("SUSPENDED UNKNOWN", 3L));
   }
 
   @Test
-  void ignoredLineOfAnotherJob_leavesTheReportConclusive() {
+  void ignoredLineOfAnotherJob_leavesTheReasonFinal() {
     List<UUID> file = upload("a", 2, TIMES_OUT);
 
     apply(
-        statuses.conclusive(),
+        withFinalReasons,
         file,
         i -> i == 0 ? SettlementLine.ignored("tx-0") : SettlementLine.rejected("closed", "tx-1"));
 
@@ -153,7 +155,7 @@ class StatusReportTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void declineWithoutAKey_isConclusive_onlyIfNoLineIsIgnored(boolean hasIgnoredLine) {
+  void declineWithoutAKey_isFinal_onlyIfNoLineIsIgnored(boolean hasIgnoredLine) {
     List<UUID> file = upload("a", 1, TIMES_OUT);
     apply(statuses, file, i -> SettlementLine.pending("tx"));
     Stream<SettlementLine> ignored =
@@ -163,7 +165,7 @@ class StatusReportTest {
 
     operator
         .settlements()
-        .applyReport(statuses.conclusive(), Stream.concat(Stream.of(decline), ignored), AUDIT);
+        .applyReport(withFinalReasons, Stream.concat(Stream.of(decline), ignored), AUDIT);
 
     assertThat(jobs()).containsOnlyKeys(hasIgnoredLine ? "SUSPENDED UNKNOWN" : "FAILED NO");
   }
@@ -176,7 +178,7 @@ class StatusReportTest {
     List<UUID> file = upload("a", 1, ACCEPTS);
 
     SettlementResult result =
-        apply(statuses.conclusive(), file, i -> SettlementLine.rejected("closed", "tx"));
+        apply(withFinalReasons, file, i -> SettlementLine.rejected("closed", "tx"));
 
     assertThat(result.agrees()).isTrue();
     assertThat(operator.conflicts()).isEmpty();
@@ -221,14 +223,6 @@ class StatusReportTest {
         .hasMessageContaining("DUR144");
   }
 
-  @Test
-  void reportOfAPeriod_cannotBeConclusive() {
-    Settlement period = Settlement.of("payout", Instant.EPOCH, Instant.now());
-
-    assertThatThrownBy(() -> assertThat(period.conclusive()).isNull())
-        .hasMessageContaining("only a status report");
-  }
-
   /** A reconciler's lookup takes 39 statements for each member. */
   @Tag("slow")
   @ParameterizedTest
@@ -239,7 +233,7 @@ class StatusReportTest {
 
     WorkOperator.of(counted)
         .settlements()
-        .applyReport(statuses.conclusive(), lines(file, StatusReportTest::mixed), AUDIT);
+        .applyReport(withFinalReasons, lines(file, StatusReportTest::mixed), AUDIT);
 
     System.out.println(
         "COUNT " + members + " " + counted.statements() + " " + counted.roundTrips());

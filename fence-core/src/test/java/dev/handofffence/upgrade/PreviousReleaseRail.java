@@ -30,6 +30,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
@@ -259,7 +260,10 @@ class PreviousReleaseRail {
         }
         shop.operator
             .settlements()
-            .applyReport(Settlement.ofStatuses(contract.name()), lines.stream(), Shop.AUDIT);
+            .applyReport(
+                Settlement.ofStatuses(contract.name()).finalReasons(Set.of("closed")),
+                lines.stream(),
+                Shop.AUDIT);
       }
       shop.worker().runOnce(100, TIMEOUT);
 

@@ -111,7 +111,7 @@ class StoredFormatsTest {
   /** Version 1 stored the decline of an accepted job, but left that job waiting. */
   @Tag("slow")
   @Test
-  void declineThatVersion1HasStored_endsItsJob() throws IOException {
+  void declineThatVersion1HasStored_doesNotSendItsJobAgain() throws IOException {
     try (ReleasedStore store = new ReleasedStore("format-2/payroll")) {
       store.execute(
           """
@@ -127,7 +127,8 @@ class StoredFormatsTest {
         shop.operator.failovers().confirmNoDataLoss(1, Shop.AUDIT);
         letDaysPass(store, payroll);
 
-        assertThat(payroll.job("accepted").state()).isEqualTo(WorkState.FAILED);
+        // The bank's books have that payment, so the lookup disputes the decline.
+        assertThat(payroll.job("accepted").state()).isEqualTo(WorkState.SUSPENDED);
         assertThat(store.values("SELECT job_key FROM books")).containsOnlyOnce("accepted");
       }
     }

@@ -75,7 +75,7 @@ class LongHistoryTest {
       var stamp = new Fact.Stamp(Fact.Source.WORKER, n, 2 * n, declared);
       Fact report = new Fact.Unanswered(stamp, "timeout", false, false);
       reports.add(report);
-      permits.add(new Permit(n, worker, declared, true, PermitState.UNKNOWN, report));
+      permits.add(new Permit(n, worker, declared, true, null, PermitState.UNKNOWN, report));
     }
 
     Ledger ledger =

@@ -8,6 +8,7 @@ import dev.handofffence.testing.Seed;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -65,5 +66,24 @@ class ProviderBooksTest {
     assertThat(decidedByAPerson)
         .as("jobs that needed a person")
         .isLessThan(HISTORIES * percent / 100);
+  }
+
+  @Test
+  void payoutByFile_matchesTheBooks() {
+    int histories = HISTORIES / 4;
+    int unknown = 0;
+    for (int i = 0; i < histories; i++) {
+      FileHistory history = new FileHistory((Seed.value() - 1) * histories + i);
+      history.run();
+
+      assertThat(history.wasPaidTwice || history.hadFalseNo)
+          .as("a false NO in %s", history)
+          .isFalse();
+      assertThat(history.effect() == Effect.YES && !history.isPaid())
+          .as("a false YES in %s", history)
+          .isFalse();
+      unknown += history.effect() == Effect.UNKNOWN ? 1 : 0;
+    }
+    assertThat(unknown).as("jobs that were left to a person").isLessThan(histories / 5);
   }
 }

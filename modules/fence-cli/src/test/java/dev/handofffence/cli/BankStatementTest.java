@@ -186,7 +186,7 @@ class BankStatementTest {
     assertAgrees(
         csv,
         columns + "--status Completed=applied --status Denied=rejected --ignore Type=Conversion",
-        "YES NO UNKNOWN");
+        "YES UNKNOWN UNKNOWN");
   }
 
   @Test

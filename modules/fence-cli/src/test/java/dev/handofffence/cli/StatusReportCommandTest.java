@@ -57,7 +57,7 @@ class StatusReportCommandTest {
   }
 
   @Test
-  void rejectedFile_endsAnUnansweredRequestOnlyIfConclusive() {
+  void rejectedFile_endsARequestOnlyIfItsReasonIsFinal() {
     assertThat(shell.fence("work", "show", "accepted").out())
         .containsIgnoringCase("pending")
         .containsIgnoringCase("accepted")
@@ -65,30 +65,26 @@ class StatusReportCommandTest {
 
     Shell.Result plain = apply("--statuses");
     assertThat(plain.exit()).isZero();
-    assertThat(plain.out()).contains("Resolved: 1.", "Missing: 0.");
-    assertThat(effect("accepted")).isEqualTo(Effect.NO);
+    assertThat(plain.out()).contains("Resolved: 0.", "Missing: 0.");
+    assertThat(effect("accepted")).isEqualTo(Effect.UNKNOWN);
     assertThat(effect("unanswered")).isEqualTo(Effect.UNKNOWN);
 
-    assertThat(apply("--statuses --conclusive").out()).contains("Resolved: 1.");
+    assertThat(apply("--statuses --final-reason closed").out()).contains("Resolved: 2.");
+    assertThat(effect("accepted")).isEqualTo(Effect.NO);
     assertThat(effect("unanswered")).isEqualTo(Effect.NO);
   }
 
   @Test
   void optionsOfTheOtherKindOfReport_areRefused() {
     for (String options :
-        List.of(
-            "--dry-run",
-            "--from 2d",
-            "--statuses " + PERIOD,
-            "--statuses --release",
-            "--conclusive " + PERIOD)) {
+        List.of("--dry-run", "--from 2d", "--statuses " + PERIOD, "--statuses --release")) {
       assertThat(apply(options).exit()).as(options).isEqualTo(ExitCode.USAGE);
     }
     assertThat(effect("accepted")).isEqualTo(Effect.UNKNOWN);
   }
 
   private String line(String key) {
-    return "rejected,file-1," + queue.find(PAYOUT, key).orElseThrow().providerKey() + ",bad_file";
+    return "rejected,file-1," + queue.find(PAYOUT, key).orElseThrow().providerKey() + ",closed";
   }
 
   private Shell.Result apply(String options) {

@@ -80,7 +80,11 @@ record Timeline(PageContext context, WorkDetails details) {
    * Renders why an event happened: the actor, if any, and the recorded reason or else the code. The
    * reason of a reported outcome is only its reference, so its code is shown too.
    */
-  private static Html reason(WorkHistoryEntry entry) {
+  private Html reason(WorkHistoryEntry entry) {
+    if (entry.event().equals("in_file")) {
+      String file = entry.code().orElseThrow();
+      return Html.of("<span class=\"why\">{}</span>", context.link(FilePage.PATH + file, file));
+    }
     boolean isReport = Set.of("outcome", "late_outcome", "reversed").contains(entry.event());
     Optional<Html> code =
         entry.code().filter(any -> isReport).map(text -> Html.of(" {}", Labels.code(text)));

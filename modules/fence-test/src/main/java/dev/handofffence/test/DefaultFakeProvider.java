@@ -219,6 +219,10 @@ final class DefaultFakeProvider<R extends @Nullable Object> implements FakeProvi
     return isKeyed;
   }
 
+  synchronized Duration now() {
+    return now;
+  }
+
   synchronized Duration keyLifetime() {
     return keyLifetime;
   }

@@ -1,12 +1,13 @@
 package dev.handofffence.test;
 
 import dev.handofffence.ProviderSafety;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
 /** Observes a {@link FakeProvider}, which the executor calls instead of its client. */
-record ObservedFake(DefaultFakeProvider<?> provider, StoreTime storeTime)
+record ObservedFake(DefaultFakeProvider<?> provider, StoreTime storeTime, Duration listingDelay)
     implements ObservedProvider {
 
   @Override

@@ -1,5 +1,6 @@
 package dev.handofffence.test;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 
@@ -31,6 +32,11 @@ interface ObservedProvider {
   /** Returns further scenarios that the executor's behavior in a passed scenario calls for. */
   default List<FaultScenario> variants(ScenarioRun passed) {
     return List.of();
+  }
+
+  /** Returns how much time must pass before another lookup can find more. */
+  default Duration listingDelay() {
+    return Duration.ZERO;
   }
 
   /** Explains what to do about an executor whose calls do not arrive here. */

@@ -2,6 +2,7 @@ package dev.handofffence.test;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.handofffence.Problem;
+import dev.handofffence.Provisional;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
@@ -180,6 +181,20 @@ public interface TestWorker {
    * @throws IllegalStateException if no definition is registered for the contract
    */
   <P, R> void verifyFailureModes(Supplier<WorkRequest<P, R>> requests, FakeProvider<?> provider);
+
+  /**
+   * Runs {@link #verifyFailureModes(Supplier, FakeProvider)} with a bank that lists a transfer only
+   * a day later. A day passes between the lookups of a job.
+   *
+   * @param <P> the payload type
+   * @param <R> the result type
+   * @param requests supplies requests that the bank accepts when no fault is injected
+   * @param bank the bank that the call and the reconciler use
+   * @throws AssertionError listing each bug found, the scenario that revealed it and the fix
+   * @throws IllegalStateException if no definition is registered for the contract
+   */
+  @Provisional
+  <P, R> void verifyFailureModes(Supplier<WorkRequest<P, R>> requests, FakeBank bank);
 
   /**
    * Runs {@link #verifyFailureModes(WorkRequest, FakeProvider)} with the executor's real HTTP

@@ -429,7 +429,7 @@ record WorkHistory(UUID id, List<Fact> facts) {
   }
 
   /** Returns whether a restore may have discarded writes from this interval. */
-  boolean mayBeLostInRestore(Instant from, Instant until) {
+  boolean isPossiblyLostInRestore(Instant from, Instant until) {
     return all(Restored.class)
         .anyMatch(restore -> !from.isAfter(restore.at()) && !until.isBefore(restore.backupTime()));
   }

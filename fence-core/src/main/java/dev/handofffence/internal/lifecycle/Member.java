@@ -1,0 +1,156 @@
+package dev.handofffence.internal.lifecycle;
+
+import static dev.handofffence.internal.ledger.Lists.any;
+import static dev.handofffence.internal.ledger.Lists.only;
+
+import dev.handofffence.Effect;
+import dev.handofffence.internal.ledger.Fact;
+import dev.handofffence.internal.ledger.Ledger;
+import dev.handofffence.internal.ledger.Permit;
+import dev.handofffence.internal.ledger.Request;
+import dev.handofffence.internal.store.FileId;
+import dev.handofffence.operator.FileView.State;
+import dev.handofffence.operator.SettlementLine;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** A job's attempt in one file, and what the bank's word on the whole file means for it. */
+public final class Member {
+  private final Job job;
+  private final Ledger ledger;
+  private final Permit permit;
+  private final FileId file;
+
+  /** The outcomes of the operations that appeared with this attempt. */
+  private final List<Fact> outcomes;
+
+  private Member(Job job, Permit permit, FileId file) {
+    this.job = job;
+    this.ledger = job.ledger();
+    this.permit = permit;
+    this.file = file;
+    this.outcomes = ledger.reports().appearedWith(permit.generation());
+  }
+
+  /** Returns empty if the job was not in the file, or a failover has lost that record. */
+  public static Optional<Member> of(Job job, FileId file) {
+    return attemptIn(job, file).map(permit -> new Member(job, permit, file));
+  }
+
+  static Optional<Permit> attemptIn(Job job, FileId file) {
+    return job.facts.permits().stream().filter(it -> file.value().equals(it.file())).findAny();
+  }
+
+  public Job job() {
+    return job;
+  }
+
+  /** Returns what has become of this attempt, whatever a later one has done. */
+  public State state() {
+    Fact report = report();
+    if (report == null) {
+      return State.UPLOADING;
+    } else if (any(
+        ledger.requests().all(), it -> isOwn(it) && ledger.operations().mayHaveEffect(it))) {
+      if (ledger.effect() == Effect.YES && (report.isSuccess() || report.reference() != null)) {
+        return State.PAID;
+      }
+      return isKnownToTheBank() ? State.WAITING : State.UNANSWERED;
+    }
+    return isKnownToTheBank() ? State.NOT_PAID : State.NOT_SENT;
+  }
+
+  /** Whether the bank has said anything that shows that it has received this attempt. */
+  public boolean isKnownToTheBank() {
+    return report() instanceof Fact.Outcome
+        || !outcomes.isEmpty()
+        || ledger.reports().hasAcknowledgment(permit.generation());
+  }
+
+  /** Whether "the file never arrived" would also close another request, such as a loss. */
+  public boolean hasOtherOpenRequest() {
+    return any(ledger.requests().open(), each -> !isOwn(each));
+  }
+
+  private @Nullable Fact report() {
+    List<Fact> reports = ledger.reports().of(permit);
+    return reports.isEmpty() ? null : reports.getLast();
+  }
+
+  private boolean isOwn(Request request) {
+    return request.permit() != null && request.generation() == permit.generation();
+  }
+
+  private boolean isOpen() {
+    return report() == null || any(ledger.requests().open(), this::isOwn);
+  }
+
+  /**
+   * The bank has the file. That also overrules anybody's word that it was not sent, and so stops
+   * the next upload. It is no news once the bank has declined the request.
+   */
+  public Cause accepted(Duration timeout) {
+    boolean isNews = isOpen() || !isKnownToTheBank();
+    boolean hasEnded = !isOpen() && any(ledger.reports().negativeLookups(), this::rejects);
+    return new Cause.Statuses(
+        isNews && !hasEnded
+            ? List.of(Fact.Acknowledgment.of(permit.generation(), null))
+            : List.of(),
+        timeout);
+  }
+
+  private boolean rejects(Fact lookup) {
+    return lookup.isRejection() && lookup.revision() > Objects.requireNonNull(report()).revision();
+  }
+
+  /**
+   * The bank has refused the file, or a copy of it. An interrupted transfer and its repetition
+   * cause exactly that, so no reason is final here.
+   */
+  public Cause rejected(String code) {
+    Fact decline = LineFacts.of(SettlementLine.rejected(code, wholeFile()));
+    return new Cause.Statuses(isOpen() ? List.of(decline) : List.of(), null);
+  }
+
+  private String wholeFile() {
+    return "whole_file_" + file;
+  }
+
+  /** Whether the bank has declined this transfer itself, so that a booked sum may leave it out. */
+  public boolean isDeclined() {
+    Fact report = report();
+    return !any(outcomes, Fact::isSuccess)
+        && ((report != null && report.isRejection())
+            || !only(
+                    outcomes,
+                    it -> it.is(Fact.Status.REJECTED) && !wholeFile().equals(it.reference()))
+                .isEmpty());
+  }
+
+  /** A booked sum includes this transfer, which is no second payment if the bank has listed it. */
+  public Cause booked(String reference) {
+    Fact report = report();
+    if (any(outcomes, Fact::isSuccess) || (report != null && report.isSuccess())) {
+      return new Cause.Statuses(List.of(), null);
+    }
+    String operation =
+        ledger
+            .openOperation()
+            .filter(open -> any(outcomes, it -> open.equals(it.reference())))
+            .orElse(reference);
+    return new Cause.Statuses(List.of(LineFacts.of(SettlementLine.applied(operation))), null);
+  }
+
+  /**
+   * A booked sum may include this transfer. Its decline may then be that of a copy, and must not
+   * end the request at the timeout, so the booking stays open until somebody has examined it.
+   */
+  public Cause mayBeBooked(String reference) {
+    boolean isInDoubt = isOpen() && any(outcomes, Fact::isRejection);
+    Fact open = LineFacts.of(SettlementLine.pending(reference));
+    return new Cause.Statuses(isInDoubt ? List.of(open) : List.of(), null);
+  }
+}

@@ -1,0 +1,270 @@
+package dev.handofffence.batch;
+
+import static dev.handofffence.TransferStatus.fileAccepted;
+import static dev.handofffence.TransferStatus.fileBooked;
+import static dev.handofffence.TransferStatus.fileRejected;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.handofffence.Effect;
+import dev.handofffence.Outcome;
+import dev.handofffence.TransferStatus;
+import dev.handofffence.fixture.Background;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests what a bank's statuses settle. */
+class FileStatusTest extends FileFixture {
+
+  private static final String PENDING = "PENDING/UNKNOWN";
+  private static final String SUSPENDED = "SUSPENDED/UNKNOWN";
+  private static final String DECLINED = "FAILED/NO";
+  private static final String RETURNED = "SUCCEEDED/NO";
+
+  @Test
+  void finalDecline_endsAtOnce_andAnyOtherAtTheTimeout() {
+    send(4, ACCEPTS);
+
+    report(paid(1, "a"), declined(2, "AC04", "b"), declined(3, "AM04", "c"));
+    assertJobs(PAID, DECLINED, PENDING, PENDING);
+    assertThat(job(2).code()).contains("AC04");
+
+    passDays(4);
+    assertJobs(PAID, DECLINED, PENDING, PENDING);
+
+    passDays(1);
+    assertJobs(PAID, DECLINED, DECLINED, SUSPENDED);
+    assertThat(job(3).code()).contains("AM04");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void refusedCopy_doesNotEndItsOriginal(boolean isHeldFirst) {
+    String file = send(1, ACCEPTS);
+    if (isHeldFirst) {
+      report(status(1, Outcome.pending("copy", FIVE_DAYS)).inFile(file));
+    }
+
+    report(declined(1, "AM05", "copy").inFile(file));
+    found = Outcome.rejected("AM05", "copy");
+    passDays(1);
+    assertJobs(PENDING);
+
+    report(paid(1, "original").inFile(file));
+    assertJobs(PAID);
+  }
+
+  @Test
+  void afterARefusedCall_aFinalDeclineNeedsItsFile_orWaitsForTheTimeout() {
+    String first = send(3, REFUSES_THE_CONNECTION);
+    String second = upload(ACCEPTS);
+
+    report(
+        declined(1, "AC04", "a").inFile(second.toUpperCase(Locale.ROOT)),
+        declined(2, "AC04", "b"),
+        declined(3, "AC04", "c").inFile(first));
+    assertJobs(DECLINED, PENDING, PENDING);
+
+    passDays(5);
+    assertJobs(DECLINED, DECLINED, SUSPENDED);
+  }
+
+  @Test
+  void finalDeclineOfAnUnknownFile_endsNothing() {
+    send(2, ACCEPTS);
+
+    report(
+        declined(1, "AC04", "a").inFile("0".repeat(32)),
+        declined(2, "AC04", "b").inFile("ours-17"));
+
+    assertJobs(PENDING, PENDING);
+  }
+
+  @Test
+  void finalDeclineWithoutAFile_endsNothingAfterAFailover() {
+    send(1, ACCEPTS);
+    store.rotateEpoch();
+    store.review();
+
+    store.queue().reportStatuses(contract, Set.of("AC04"), List.of(declined(1, "AC04", "a")));
+
+    assertThat(job(1).effect()).isEqualTo(Effect.UNKNOWN);
+  }
+
+  @Test
+  void finalDeclineThatPrecedesItsJob_isNotThatOfTheJobsCall() {
+    queue.enqueueAndCommit(contract.request("1", 1));
+    report(declined(1, "AC04", "old"));
+    upload(ACCEPTS);
+
+    report(declined(1, "AC04", "old"));
+    passDays(5);
+
+    assertJobs(SUSPENDED);
+  }
+
+  @Test
+  void lostResponse_isSettledByPaymentsDeclinesAndReturns() {
+    String file = send(3, TIMES_OUT);
+
+    report(paid(1, "a"), paid(2, "b"), declined(3, "AC04", "c").inFile(file));
+    report(returned(2, "MD07", "b"));
+
+    assertJobs(PAID, RETURNED, DECLINED);
+  }
+
+  @Test
+  void statusesThatOvertakeTheResponse_count() {
+    send(
+        2,
+        () -> {
+          Background.run(
+                  () -> report(fileAccepted(files.getLast(), FIVE_DAYS), declined(1, "AC04", "a")))
+              .join();
+          return TIMES_OUT.call();
+        });
+
+    assertJobs(DECLINED, PENDING);
+  }
+
+  @Test
+  void returnUnderItsOwnReference_needsAFinalReasonAndTheWholeAmount() {
+    send(4, ACCEPTS);
+    report(paid(1, "a"), paid(2, "b"), paid(3, "c"), paid(4, "d"), paid(4, "d2"));
+
+    report(
+        returned(1, "AC04", "r1"), returned(2, "AM05", "r2"),
+        returned(3, "AC04", "r3").amount(euros(9)), returned(4, "AC04", "r4"));
+
+    assertThat(Stream.of(1, 2, 3, 4).map(key -> job(key).effect()))
+        .containsExactly(Effect.NO, Effect.YES, Effect.YES, Effect.YES);
+    assertThat(store.operator().conflicts().stream().map(it -> it.work().key()).distinct())
+        .containsExactlyInAnyOrder("2", "3", "4");
+  }
+
+  @Test
+  void oldStatuses_changeNothingAfterARetry() {
+    String file = send(2, ACCEPTS);
+    TransferStatus[] old = {
+      fileAccepted(file, FIVE_DAYS),
+      status(1, Outcome.pending("a", FIVE_DAYS)),
+      declined(1, "AC04", "a"),
+      paid(2, "b"),
+      returned(2, "AC04", "r").inFile(file)
+    };
+    report(old);
+    assertJobs(DECLINED, DECLINED);
+    retry();
+    upload(ACCEPTS);
+    String facts = facts();
+
+    report(old);
+    report(fileRejected(file, "FF01"));
+    assertThat(facts()).isEqualTo(facts);
+    passDays(5);
+    assertJobs(SUSPENDED, SUSPENDED);
+
+    report(paid(1, "a2"), paid(2, "b2"));
+    report(old);
+    assertJobs(PAID, PAID);
+  }
+
+  @Test
+  void rejectedFile_isNeverFinal() {
+    String file = send(2, TIMES_OUT);
+
+    report(fileAccepted(file, FIVE_DAYS), fileRejected(file, "AC04"));
+    passDays(4);
+    assertJobs(PENDING, PENDING);
+
+    report(paid(1, "a"));
+    passDays(1);
+    assertJobs(PAID, DECLINED);
+  }
+
+  @Test
+  void acceptedFile_overrulesItsRulingOut() {
+    String file = send(2, TIMES_OUT);
+    store.operator().files().ruleOut(file, AUDIT);
+
+    report(fileAccepted(file, FIVE_DAYS));
+    runDue(ACCEPTS);
+
+    assertJobs(PENDING, PENDING);
+    assertThat(files).containsExactly(file);
+  }
+
+  @Test
+  void bookedSum_paysTheMembersThatWereNotDeclined() {
+    String file = send(4, ACCEPTS);
+    TransferStatus booking = fileBooked(file, "sum", euros(20));
+
+    assertThat(report(booking)).containsExactly(booking);
+    assertJobs(PENDING, PENDING, PENDING, PENDING);
+
+    assertThat(report(booking, declined(1, "AC04", "a"), declined(2, "AM04", "b"))).isEmpty();
+    assertJobs(DECLINED, PENDING, PAID, PAID);
+
+    report(returned(3, "AC04", "r"));
+    passDays(5);
+    assertThat(report(booking)).isEmpty();
+    assertJobs(DECLINED, DECLINED, RETURNED, PAID);
+  }
+
+  @Test
+  void sumOfAllMembers_showsThatTheDeclinesWereThoseOfACopy() {
+    String file = send(2, ACCEPTS);
+
+    report(
+        declined(1, "AM05", "copy"),
+        fileRejected(file, "DU01"),
+        fileBooked(file, "sum", euros(20)));
+
+    assertJobs(PAID, PAID);
+  }
+
+  @Test
+  void sumThatMayIncludeADeclinedMember_keepsItFromEnding() {
+    String file = send(3, ACCEPTS);
+
+    report(
+        declined(1, "AM05", "copy"), declined(2, "AM04", "b"), fileBooked(file, "sum", euros(20)));
+    passDays(5);
+
+    assertJobs(SUSPENDED, SUSPENDED, SUSPENDED);
+  }
+
+  @Test
+  void statusesThatCannotBeApplied_areReturned_andStopNoOther() {
+    send(2, ACCEPTS);
+    TransferStatus unknown = status(1, Outcome.unknown());
+    TransferStatus foreign = TransferStatus.of("NOTPROVIDED", Outcome.applied(null, "rent"));
+    TransferStatus ofNoFile = fileAccepted("other", FIVE_DAYS);
+
+    assertThat(report(unknown, foreign, paid(2, "b"), ofNoFile))
+        .containsExactly(unknown, foreign, ofNoFile);
+    assertThat(report(TransferStatus.of("", Outcome.reversed("AC06", "b")))).isEmpty();
+
+    assertJobs(PENDING, RETURNED);
+  }
+
+  /** Schema version 2 has failed such a job, and has stored why only in its permit's state. */
+  @Test
+  void firstCallThatAnEarlierVersionHasEnded_staysEnded_andCanBeRetried() {
+    send(1, ACCEPTS);
+    report(declined(1, "AC04", "a"));
+    store.database.executeWithoutTriggers(
+        "DELETE FROM durable.outcome WHERE source = 'store' AND reference IS NOT NULL");
+    assertJobs(DECLINED);
+
+    retry();
+    upload(ACCEPTS);
+    report(paid(1, "b"), returned(1, "AC06", "b"));
+
+    assertJobs(DECLINED);
+  }
+}
