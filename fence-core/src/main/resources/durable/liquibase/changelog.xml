@@ -76,6 +76,9 @@
   <changeSet id="V24" author="handoff-fence" dbms="postgresql">
     <sqlFile path="durable/migration/V24__review_requests.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
   </changeSet>
+  <changeSet id="V25" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V25__reported_amounts.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  </changeSet>
   <changeSet id="V27" author="handoff-fence" dbms="postgresql">
     <sqlFile path="durable/migration/V27__files.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
   </changeSet>
