@@ -9,6 +9,8 @@ import dev.handofffence.Effect;
 import dev.handofffence.Outcome;
 import dev.handofffence.TransferStatus;
 import dev.handofffence.fixture.Background;
+import dev.handofffence.operator.Settlement;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -236,6 +238,20 @@ class FileStatusTest extends FileFixture {
     passDays(5);
 
     assertJobs(SUSPENDED, SUSPENDED, SUSPENDED);
+  }
+
+  @Test
+  void paidStatus_isNoProofThatAStatementListsThePayment() {
+    send(1, ACCEPTS);
+    report(paid(1, "a"));
+    Instant now = Instant.now();
+    Settlement month = Settlement.of(contract.name(), now.minus(FIVE_DAYS), now.plusSeconds(30));
+
+    store.operator().settlements().applyReport(month, Stream.of(), AUDIT);
+
+    assertThat(store.operator().conflicts())
+        .extracting(it -> it.kind().name())
+        .containsExactly("MISSING_EFFECT");
   }
 
   @Test
