@@ -120,7 +120,7 @@ public final class Member {
   }
 
   /** Whether the bank has declined this transfer itself, so that a booked sum may leave it out. */
-  public boolean isDeclined() {
+  boolean isDeclined() {
     Fact report = report();
     return !any(outcomes, Fact::isSuccess)
         && ((report != null && report.isRejection())
@@ -131,7 +131,7 @@ public final class Member {
   }
 
   /** A booked sum includes this transfer, which is no second payment if the bank has listed it. */
-  public Cause booked(String reference) {
+  Cause booked(String reference) {
     Fact report = report();
     if (any(outcomes, Fact::isSuccess) || (report != null && report.isSuccess())) {
       return new Cause.Statuses(List.of(), null);
@@ -148,7 +148,7 @@ public final class Member {
    * A booked sum may include this transfer. Its decline may then be that of a copy, and must not
    * end the request at the timeout, so the booking stays open until somebody has examined it.
    */
-  public Cause mayBeBooked(String reference) {
+  Cause mayBeBooked(String reference) {
     boolean isInDoubt = isOpen() && any(outcomes, Fact::isRejection);
     Fact open = LineFacts.of(SettlementLine.pending(reference));
     return new Cause.Statuses(isInDoubt ? List.of(open) : List.of(), null);

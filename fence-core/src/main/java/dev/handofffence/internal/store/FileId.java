@@ -3,7 +3,6 @@ package dev.handofffence.internal.store;
 import java.util.HexFormat;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * The ID of a batch's call (protocol section 8). It is the ID of the first member, with other
@@ -14,8 +13,8 @@ public record FileId(UUID value) {
 
   private static final long RANDOM_BITS = 0xFFFF_FFFFL;
 
-  public static FileId issue(UUID firstMember) {
-    return new FileId(endingWith(firstMember, ThreadLocalRandom.current().nextLong()));
+  public static FileId issue(UUID firstMember, int random) {
+    return new FileId(endingWith(firstMember, random));
   }
 
   /** Reads an ID as a bank may quote it, in capitals or with hyphens. Empty for any other text. */
