@@ -76,23 +76,24 @@ class ReplaceTest {
 
   @Test
   void keys_areStableAndDifferEvenIfTheOldOnesAreEqual() {
-    Stream.of("order", "x".repeat(185), "x".repeat(186))
+    Stream.of("order", "x".repeat(181), "x".repeat(182))
         .forEach(key -> enqueue(CARD, key, "decline"));
     enqueue(DEBIT, "order", "decline");
     run();
 
     String second = replace(CARD, "order");
     assertThat(replace(DEBIT, "order")).isNotEqualTo(second);
-    assertThat(replace(CARD, "x".repeat(185))).hasSize(200);
-    assertThatThrownBy(() -> replace(CARD, "x".repeat(186))).hasMessageContaining("185");
+    assertThat(replace(CARD, "x".repeat(181))).hasSize(200);
+    assertThatThrownBy(() -> replace(CARD, "x".repeat(182))).hasMessageContaining("181");
     run();
 
-    assertThat(second).isEqualTo("order~try02.9cb80300");
+    assertThat(second).isEqualTo("order~try02.9cb803007b3e");
     assertThat(queue.find(CARD, replace(CARD, second)).orElseThrow())
         .returns("order", Work::chainKey)
         .returns(3, Work::chainPosition);
     assertThatThrownBy(() -> enqueue(CARD, second, "pay"))
         .hasMessageContaining("replace the job before it");
+    assertThat(queue.enqueueAndCommit(DEBIT.request(second, "a receipt")).isDuplicate()).isFalse();
   }
 
   @Test
@@ -168,9 +169,9 @@ class ReplaceTest {
     enqueue(CARD, "a", "decline");
     run();
     store.database.executeWithoutTriggers(
-        "UPDATE durable.work SET idempotency_key = 'a~try99.00000000'");
+        "UPDATE durable.work SET idempotency_key = 'a~try99.000000000000'");
 
-    assertThatThrownBy(() -> replace(CARD, "a~try99.00000000"))
+    assertThatThrownBy(() -> replace(CARD, "a~try99.000000000000"))
         .hasMessageContaining("more than 99 jobs");
   }
 

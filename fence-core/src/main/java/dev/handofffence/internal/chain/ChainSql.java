@@ -55,6 +55,9 @@ final class ChainSql {
   private static final Param<String> SCOPE_ID = param("scope_id", SQLDataType.CLOB);
   private static final Param<String> CONTRACT = param("contract", SQLDataType.CLOB);
 
+  /** The key of a job's replacement, or null if it has none. */
+  static final Field<String> REPLACEMENT_KEY = replacementKey();
+
   private static final ArrayColumn<String, String> KEY =
       ArrayColumn.of("given", "key", SQLDataType.CLOB, key -> key);
   private static final ArrayTable<String> KEYS = new ArrayTable<>(List.of(KEY));
@@ -149,7 +152,7 @@ final class ChainSql {
                     WORK.WORK_ID,
                     WORK.PROVIDER_KEY,
                     WORK.EFFECT,
-                    WORK.REPLACED_BY),
+                    REPLACEMENT_KEY),
                 SCOPE_KEY,
                 CONTRACT,
                 KEY.field())
@@ -158,6 +161,14 @@ final class ChainSql {
         field(select(SCOPE.SCOPE_ID).from(SCOPE).where(SCOPE.SCOPE_KEY.eq(SCOPE_KEY)));
     return Statement.ofRows(
         select(job.fields()).from(KEYS.table(), lateral(job)).where(name.eq(SCOPE_ID)));
+  }
+
+  private static Field<String> replacementKey() {
+    var later = WORK.as("later");
+    return select(later.IDEMPOTENCY_KEY)
+        .from(later)
+        .where(later.SCOPE_KEY.eq(WORK.SCOPE_KEY), later.WORK_ID.eq(WORK.REPLACED_BY))
+        .asField("replacement_key");
   }
 
   private static Condition isCandidate() {
@@ -188,7 +199,7 @@ final class ChainSql {
             .offset(inline(0))
             .asTable("state");
     Table<?> links =
-        select(WORK.REPLACED_BY, WORK.EARLIER_EFFECT)
+        select(REPLACEMENT_KEY, WORK.EARLIER_EFFECT)
             .from(WORK)
             .where(isCandidate())
             .offset(inline(0))

@@ -1,5 +1,6 @@
 package dev.handofffence.internal.chain;
 
+import org.jspecify.annotations.Nullable;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_STATE;
 import static java.util.Objects.requireNonNull;
@@ -53,7 +54,12 @@ public final class Replacer {
   private static final int MAX_REQUESTS = 10_000;
   private static final int INSERT_SIZE = 1_000;
 
-  private record Result(Status status, Optional<String> key) implements ReplaceResult {
+  private record Result(Status status, @Nullable String newKey) implements ReplaceResult {
+
+    @Override
+    public Optional<String> key() {
+      return Optional.ofNullable(newKey);
+    }
 
     /** Omits application data. */
     @Override
@@ -87,14 +93,14 @@ public final class Replacer {
 
   /** Replaces the jobs in a transaction that holds the epoch and scope locks. */
   public List<ReplaceResult> replace(Connection transaction) throws SQLException {
-    Map<String, Status> statuses = new HashMap<>();
+    Map<String, ReplaceResult> results = new HashMap<>();
     List<Candidate> candidates = new ArrayList<>();
     for (Row job : ChainSql.find(transaction, scope, contract, List.copyOf(requests.keySet()))) {
       String key = job.get(WORK.IDEMPOTENCY_KEY);
-      if (job.get(WORK.REPLACED_BY) != null) {
-        statuses.put(key, Status.ALREADY_REPLACED);
+      if (job.get(ChainSql.REPLACEMENT_KEY) != null) {
+        results.put(key, new Result(Status.ALREADY_REPLACED, job.get(ChainSql.REPLACEMENT_KEY)));
       } else if (job.get(WORK.EFFECT) == null) { // it is unfinished, or has simply succeeded
-        statuses.put(key, Status.MAY_HAVE_EFFECT);
+        results.put(key, new Result(Status.MAY_HAVE_EFFECT, null));
       } else {
         UUID providerKey = ProviderKey.after(job.get(WORK.PROVIDER_KEY));
         candidates.add(
@@ -102,16 +108,16 @@ public final class Replacer {
       }
     }
     if (!candidates.isEmpty()) {
-      enqueue(transaction, admit(transaction, candidates, statuses));
+      enqueue(transaction, admit(transaction, candidates, results));
     }
     return requests.keySet().stream()
-        .map(key -> result(key, statuses.getOrDefault(key, Status.NOT_FOUND)))
+        .map(key -> results.getOrDefault(key, new Result(Status.NOT_FOUND, null)))
         .toList();
   }
 
-  /** Locks the jobs, adds their statuses, and returns the links of those that may be replaced. */
+  /** Locks the jobs, adds their results, and returns the links of those that may be replaced. */
   private List<Link> admit(
-      Connection transaction, List<Candidate> candidates, Map<String, Status> statuses)
+      Connection transaction, List<Candidate> candidates, Map<String, ReplaceResult> results)
       throws SQLException {
     Rows jobs = ChainSql.lock(transaction, scope, candidates);
     Map<UUID, Answer> answers = AnswerSql.read(transaction, jobs);
@@ -119,16 +125,19 @@ public final class Replacer {
     for (Row job : jobs) {
       Candidate candidate = candidates.get(ChainSql.indexOf(job));
       Status status = status(job, Optional.ofNullable(answers.get(candidate.id())));
-      statuses.put(candidate.request().key(), status);
+      String newKey = job.get(ChainSql.REPLACEMENT_KEY);
       if (status == Status.REPLACED) {
-        links.add(new Link(candidate.id(), encode(candidate), earlierEffect(job)));
+        NewWork replacement = encode(candidate);
+        links.add(new Link(candidate.id(), replacement, earlierEffect(job)));
+        newKey = replacement.request().key();
       }
+      results.put(candidate.request().key(), new Result(status, newKey));
     }
     return links;
   }
 
   private static Status status(Row job, Optional<Answer> answer) {
-    if (job.get(WORK.REPLACED_BY) != null) {
+    if (job.get(ChainSql.REPLACEMENT_KEY) != null) {
       return Status.ALREADY_REPLACED;
     } else if (job.get(ChainSql.HAS_EFFECT_ELSEWHERE)) {
       return Status.MAY_HAVE_EFFECT;
@@ -147,7 +156,7 @@ public final class Replacer {
   }
 
   private NewWork encode(Candidate candidate) {
-    WorkRequest<?, ?> request = withKey(candidate.request(), keyAfter(candidate.request().key()));
+    WorkRequest<?, ?> request = withKey(candidate.request(), keyOf(candidate.request()));
     return context
         .enqueuer()
         .encode(scope, unordered(context.listener().beforeEnqueue(request)))
@@ -174,15 +183,11 @@ public final class Replacer {
         (_, _) -> Optional.of(new Cause.EarlierJob(Effect.UNKNOWN, /* isCanceled= */ false)));
   }
 
-  private ReplaceResult result(String key, Status status) {
-    boolean hasReplacement = status == Status.REPLACED || status == Status.ALREADY_REPLACED;
-    return new Result(status, hasReplacement ? Optional.of(keyAfter(key)) : Optional.empty());
-  }
-
-  private String keyAfter(String key) {
+  private String keyOf(WorkRequest<?, ?> request) {
     byte[] digest =
-        new CanonicalDigest("handoff-fence-replacement-key-1").text(contract).text(key).sum();
-    return ReplacementKeys.after(key, ByteBuffer.wrap(digest).getInt());
+        new CanonicalDigest("handoff-fence-replacement-key-1").text(contract).text(request.key()).sum();
+    return ReplacementKeys.after(
+        request.key(), ByteBuffer.wrap(digest).getInt(), request.contract().name());
   }
 
   private static WorkRequest<?, ?> unordered(WorkRequest<?, ?> request) {
