@@ -38,7 +38,7 @@ class Payments {
   }
 
   private static UUID orderId(Work<?, ?> job) {
-    return UUID.fromString(job.key());
+    return UUID.fromString(job.chainKey());
   }
 
   private static PaymentIntentCreateParams.Builder paymentIntent(Charge charge) {

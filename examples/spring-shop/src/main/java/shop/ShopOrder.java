@@ -20,5 +20,15 @@ class ShopOrder {
   boolean deleted;
   String payment = "open";
   @Nullable String reference;
+  @Nullable String chargeKey; // null until the charge is replaced
   @Version int version; // an outdated copy must not be merged
+
+  /** Returns the key of the job that {@code payment} is about. */
+  String charge() {
+    return chargeKey == null ? id.toString() : chargeKey;
+  }
+
+  boolean wasPaid() {
+    return reference != null || payment.equals("paid");
+  }
 }

@@ -140,7 +140,7 @@ class WrongAmountsDrillTest {
                   .forEach(wrongOrders::add);
               worker.enqueued(RENEW).forEach(run -> wrongRuns.add(run.key()));
             },
-            "Leave out those that are already canceled or replaced",
+            "Leave out those that are already canceled",
             () -> wrongOrders.removeIf(order -> order.canceled),
             "in your application",
             () -> {
@@ -204,7 +204,7 @@ class WrongAmountsDrillTest {
               worker.advance(Duration.ofDays(1));
               stripe.forgetKeys();
               assertThat(unknownJobs())
-                  .extracting(job -> UUID.fromString(job.key()))
+                  .extracting(job -> UUID.fromString(job.chainKey()))
                   .containsExactlyInAnyOrder(
                       neverPaid, paidBeforeTheVerdict, paidAfterTheVerdict, abandoned);
               completeAtStripe(paidBeforeTheVerdict); // its webhook is lost

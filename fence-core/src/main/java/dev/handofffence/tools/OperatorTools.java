@@ -70,6 +70,14 @@ public interface OperatorTools {
   Optional<WorkDetails> findDetails(UUID id);
 
   /**
+   * Reads the chain of a job that was replaced, or is a replacement.
+   *
+   * @param job any job of the chain
+   * @return empty if the job is in no chain
+   */
+  Optional<ChainView> chain(WorkView job);
+
+  /**
    * Decides what an operator should do about a job. It suggests a retry only if a {@linkplain
    * WorkOperator#dryRun dry run} accepts one.
    *

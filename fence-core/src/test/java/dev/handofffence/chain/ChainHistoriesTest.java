@@ -1,5 +1,7 @@
 package dev.handofffence.chain;
 
+import dev.handofffence.operator.WorkView;
+import dev.handofffence.tools.ChainView;
 import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
 import static dev.handofffence.ReplaceResult.Status.ALREADY_REPLACED;
 import static dev.handofffence.ReplaceResult.Status.CANCELED;
@@ -303,6 +305,8 @@ class ChainHistoriesTest {
     order.later();
     order.settle();
     assertThat(order.job(3).status()).isEqualTo(DisplayStatus.BLOCKED);
+    assertThat(chain().effect()).isEqualTo(Effect.UNKNOWN);
+    assertThat(chain().jobs()).map(WorkView::key).hasSize(3).isSorted();
 
     order.resolve(1);
 
@@ -501,5 +505,10 @@ class ChainHistoriesTest {
     order.settle();
     assertThat(order.books).containsExactlyInAnyOrder(1, 2);
     assertThat(order.conflicts()).containsExactly(DUPLICATE_EFFECT);
+    assertThat(chain().description()).contains("more than once");
+  }
+
+  private ChainView chain() {
+    return order.operator.tools().chain(order.jobs().getLast()).orElseThrow();
   }
 }

@@ -1,5 +1,7 @@
 package dev.handofffence.internal.operations;
 
+import dev.handofffence.internal.operations.query.ChainViewSql;
+import dev.handofffence.tools.ChainView;
 import static dev.handofffence.generated.Tables.COUNT_JOBS;
 
 import dev.handofffence.Effect;
@@ -88,6 +90,11 @@ final class StoreTools implements OperatorTools {
   }
 
   @Override
+  public Optional<ChainView> chain(WorkView job) {
+    return ChainViewSql.read(context, job);
+  }
+
+  @Override
   public Optional<NextStep> nextStep(WorkView work) {
     return Optional.ofNullable(NextSteps.of(operator, work));
   }
@@ -153,7 +160,7 @@ final class StoreTools implements OperatorTools {
 
   @Override
   public Optional<String> lateCancellation(List<WorkRevision> canceled) {
-    Map<Effect, Long> effects = Search.countEffects(context, canceled);
+    Map<Effect, Long> effects = Search.countEffects(context, ChainViewSql.withChains(context, canceled));
     String open =
         jobs(
             effects.get(Effect.UNKNOWN),

@@ -1,5 +1,8 @@
 package dev.handofffence.internal.soak;
 
+import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.WorkState;
+import dev.handofffence.WorkContract;
 import dev.handofffence.EnqueueResult;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
@@ -50,6 +53,7 @@ final class Traffic {
             context.randomScope(random),
             Stream.generate(this::request).limit(1 + random.nextInt(MAX_BATCH_SIZE)).toList());
       }
+      replaceFailed(context.randomScope(random), contract());
       endCooldownOfBatches(context);
       Retries.pause(100);
     }
@@ -71,14 +75,32 @@ final class Traffic {
         Integer.parseInt(context.database.queryValue("SELECT count(*) FROM durable.dispatch")));
   }
 
+  /** Replaces a contract's failed jobs with those of any contract, while operators retry them. */
+  private void replaceFailed(String scope, WorkContract<String, String> contract) {
+    WorkFilter failed = WorkFilter.byState(WorkState.FAILED).scope(scope).contract(contract.name());
+    List<WorkRequest<String, String>> requests =
+        Retries.retry(() -> context.operator().list(failed, MAX_BATCH_SIZE)).stream()
+            .map(job -> contract().request(job.key(), job.key()))
+            .toList();
+    try {
+      Retries.retry(() -> context.queue().scope(scope).replaceAll(contract, requests));
+    } catch (FenceException e) {
+      if (e.problem() != Problem.SCOPE_DISABLED && e.problem() != Problem.EPOCH_MISMATCH) {
+        throw e;
+      }
+    }
+  }
+
+  private WorkContract<String, String> contract() {
+    int kind = random.nextInt(SAFETIES.size() + 1);
+    return kind < SAFETIES.size()
+        ? SoakContracts.testContract(SAFETIES.get(kind), context.deployment())
+        : SoakContracts.batchContract(context.deployment());
+  }
+
   private WorkRequest<String, String> request() {
     String name = "job-" + ++requestCount;
-    int kind = random.nextInt(SAFETIES.size() + 1);
-    var contract =
-        kind < SAFETIES.size()
-            ? SoakContracts.testContract(SAFETIES.get(kind), context.deployment())
-            : SoakContracts.batchContract(context.deployment());
-    WorkRequest<String, String> request = contract.request(name, name).priority(random.nextInt(10));
+    WorkRequest<String, String> request = contract().request(name, name).priority(random.nextInt(10));
     return switch (random.nextInt(10)) {
       case 0 -> request.delay(Duration.ofMillis(random.nextInt(20_000)));
       case 1 -> request.deadline(Instant.now().plusMillis(random.nextInt(5_000)));

@@ -115,7 +115,9 @@ enum Action {
       return Optional.of(
           "The job is blocked by "
               + work.blockedBy().orElse("an earlier job")
-              + ", and runs when that has finished.");
+              + (work.orderingKey().isPresent()
+                  ? ", and runs when that has finished."
+                  : " of its chain, and runs if that has had no effect."));
     }
     // A retry also withdraws a cancellation request, so it changes such a job even if it is due.
     return work.isDue() && work.cancelRequestedAt().isEmpty()

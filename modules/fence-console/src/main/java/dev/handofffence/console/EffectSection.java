@@ -26,6 +26,7 @@ import java.util.Set;
  */
 record EffectSection(
     WorkDetails details,
+    boolean isInChain,
     Optional<FlowWait> flowWait,
     Optional<NextStep> nextStep,
     Optional<WorkContent> content) {
@@ -40,11 +41,12 @@ record EffectSection(
     WorkView work = details.work();
     return Html.of(
         """
-        <section class="effect {}"><h2>Did the effect happen? <strong>{}</strong></h2>
+        <section class="effect {}"><h2>Did the effect happen{}? <strong>{}</strong></h2>
         <p>{} {}</p>
         <dl><dt>State</dt><dd class="situation">{} {} {}</dd>{}{}{}{}{}{}</dl></section>
         """,
         Labels.lower(work.effect()),
+        isInChain ? " through this job" : "",
         Labels.capitalized(work.effect()),
         describeEffect(),
         nextStep.map(NextStep::description),
