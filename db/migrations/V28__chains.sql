@@ -50,7 +50,8 @@ END
 $$;
 
 -- Also keeps the keys that a chain needs.
-CREATE OR REPLACE FUNCTION durable.remove_expired_keys(ttl_seconds bigint, contract text, after_work uuid, max_rows integer)
+CREATE OR REPLACE FUNCTION durable.remove_expired_keys(ttl_seconds bigint, contract text, after_work uuid,
+                                                       max_rows integer)
     RETURNS TABLE (last_work uuid, examined integer, removed integer)
     LANGUAGE plpgsql SECURITY DEFINER
     SET search_path = pg_catalog, pg_temp

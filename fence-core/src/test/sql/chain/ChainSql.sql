@@ -48,7 +48,7 @@ select
   job.work_id,
   job.provider_key,
   job.effect,
-  job.replaced_by
+  job.replacement_key
 from
   unnest(cast(
     :given_key
@@ -60,7 +60,14 @@ from
       durable.work.work_id,
       durable.work.provider_key,
       durable.work.effect,
-      durable.work.replaced_by
+      (
+        select later.idempotency_key
+        from durable.work as later
+        where (
+          later.scope_key = durable.work.scope_key
+          and later.work_id = durable.work.replaced_by
+        )
+      ) as replacement_key
     from durable.work
     where (
       durable.work.scope_key = :scope_key
@@ -176,7 +183,7 @@ select
   state.revision,
   state.cancel_requested_at,
   state.has_pending_failover,
-  links.replaced_by,
+  links.replacement_key,
   links.earlier_effect
 from
   unnest(cast(
@@ -211,7 +218,16 @@ from
     offset 0 rows
   ) as state,
   lateral (
-    select durable.work.replaced_by, durable.work.earlier_effect
+    select
+      (
+        select later.idempotency_key
+        from durable.work as later
+        where (
+          later.scope_key = durable.work.scope_key
+          and later.work_id = durable.work.replaced_by
+        )
+      ) as replacement_key,
+      durable.work.earlier_effect
     from durable.work
     where (
       durable.work.scope_key = :scope_key

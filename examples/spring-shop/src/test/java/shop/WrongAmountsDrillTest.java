@@ -204,7 +204,7 @@ class WrongAmountsDrillTest {
               worker.advance(Duration.ofDays(1));
               stripe.forgetKeys();
               assertThat(unknownJobs())
-                  .extracting(job -> UUID.fromString(job.chainKey()))
+                  .extracting(job -> UUID.fromString(job.key()))
                   .containsExactlyInAnyOrder(
                       neverPaid, paidBeforeTheVerdict, paidAfterTheVerdict, abandoned);
               completeAtStripe(paidBeforeTheVerdict); // its webhook is lost

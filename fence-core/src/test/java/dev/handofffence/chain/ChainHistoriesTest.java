@@ -1,7 +1,5 @@
 package dev.handofffence.chain;
 
-import dev.handofffence.operator.WorkView;
-import dev.handofffence.tools.ChainView;
 import static dev.handofffence.ProviderSafety.MANUAL_RESOLUTION;
 import static dev.handofffence.ReplaceResult.Status.ALREADY_REPLACED;
 import static dev.handofffence.ReplaceResult.Status.CANCELED;
@@ -24,7 +22,9 @@ import dev.handofffence.operator.DisplayStatus;
 import dev.handofffence.operator.Settlement;
 import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.operator.WorkView;
 import dev.handofffence.store.RetentionPolicy;
+import dev.handofffence.tools.ChainView;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;

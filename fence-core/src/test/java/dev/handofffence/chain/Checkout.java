@@ -186,7 +186,7 @@ public final class Checkout {
   }
 
   public void returns(int job) {
-    books.remove((Integer) job);
+    books.removeIf(each -> each == job);
     report(job, Outcome.reversed("returned"));
   }
 

@@ -1,6 +1,5 @@
 package dev.handofffence.internal.chain;
 
-import org.jspecify.annotations.Nullable;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORK_STATE;
 import static java.util.Objects.requireNonNull;
@@ -42,6 +41,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Gatherers;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One call that replaces jobs of one contract and scope.
@@ -185,7 +185,10 @@ public final class Replacer {
 
   private String keyOf(WorkRequest<?, ?> request) {
     byte[] digest =
-        new CanonicalDigest("handoff-fence-replacement-key-1").text(contract).text(request.key()).sum();
+        new CanonicalDigest("handoff-fence-replacement-key-1")
+            .text(contract)
+            .text(request.key())
+            .sum();
     return ReplacementKeys.after(
         request.key(), ByteBuffer.wrap(digest).getInt(), request.contract().name());
   }

@@ -1,11 +1,10 @@
 package dev.handofffence.internal.operations;
 
-import dev.handofffence.internal.operations.query.ChainViewSql;
-import dev.handofffence.tools.ChainView;
 import static dev.handofffence.generated.Tables.COUNT_JOBS;
 
 import dev.handofffence.Effect;
 import dev.handofffence.internal.operations.command.StoreConflictGroups;
+import dev.handofffence.internal.operations.query.ChainViewSql;
 import dev.handofffence.internal.operations.query.CountSql;
 import dev.handofffence.internal.operations.query.DescriptionSql;
 import dev.handofffence.internal.operations.query.HistoryExport;
@@ -25,6 +24,7 @@ import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkRevision;
 import dev.handofffence.operator.WorkView;
 import dev.handofffence.tools.AuditEntry;
+import dev.handofffence.tools.ChainView;
 import dev.handofffence.tools.ConflictGroups;
 import dev.handofffence.tools.NextStep;
 import dev.handofffence.tools.OperatorTools;
@@ -160,7 +160,8 @@ final class StoreTools implements OperatorTools {
 
   @Override
   public Optional<String> lateCancellation(List<WorkRevision> canceled) {
-    Map<Effect, Long> effects = Search.countEffects(context, ChainViewSql.withChains(context, canceled));
+    Map<Effect, Long> effects =
+        Search.countEffects(context, ChainViewSql.withChains(context, canceled));
     String open =
         jobs(
             effects.get(Effect.UNKNOWN),

@@ -63,6 +63,10 @@ public final class FindJobSql {
                   .isNotNull())
           .as("has_pending_failover");
 
+  /** Whether the job has replaced another, or was replaced. */
+  public static final Field<Boolean> IS_IN_CHAIN =
+      field(WORK.REPLACES.isNotNull().or(WORK.REPLACED_BY.isNotNull())).as("is_in_chain");
+
   /**
    * Finds a job by its key, which is stored in {@code idempotency_key}. A subquery looks up the
    * job's ID, and the outer query reads the job with that ID. The outer query repeats the condition
@@ -70,10 +74,6 @@ public final class FindJobSql {
    * instead of the primary key. It does so twice, because the view {@code work_state} reads {@code
    * work} again. {@code BETWEEN key AND key} matches the same rows as {@code =}.
    */
-  /** Whether the job has replaced another, or was replaced. */
-  public static final Field<Boolean> IS_IN_CHAIN =
-      field(WORK.REPLACES.isNotNull().or(WORK.REPLACED_BY.isNotNull())).as("is_in_chain");
-
   private static final Statement FIND =
       Statement.ofRows(
           of(

@@ -48,7 +48,8 @@ public final class ReplacementKeys {
               .formatted(MAX_POSITION));
     }
     String first = Arguments.length("a replaced job's key", first(key), 1, MAX_FIRST_KEY_LENGTH);
-    return String.format(Locale.ROOT, "%s%s%02d.%08x", first, MARK, position, digest) + tag(contract);
+    return String.format(Locale.ROOT, "%s%s%02d.%08x", first, MARK, position, digest)
+        + tag(contract);
   }
 
   /**

@@ -1,14 +1,14 @@
 package dev.handofffence.internal.soak;
 
-import dev.handofffence.operator.WorkFilter;
-import dev.handofffence.WorkState;
-import dev.handofffence.WorkContract;
 import dev.handofffence.EnqueueResult;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.RetryPolicy;
+import dev.handofffence.WorkContract;
 import dev.handofffence.WorkRequest;
+import dev.handofffence.WorkState;
+import dev.handofffence.operator.WorkFilter;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -100,7 +100,8 @@ final class Traffic {
 
   private WorkRequest<String, String> request() {
     String name = "job-" + ++requestCount;
-    WorkRequest<String, String> request = contract().request(name, name).priority(random.nextInt(10));
+    WorkRequest<String, String> request =
+        contract().request(name, name).priority(random.nextInt(10));
     return switch (random.nextInt(10)) {
       case 0 -> request.delay(Duration.ofMillis(random.nextInt(20_000)));
       case 1 -> request.deadline(Instant.now().plusMillis(random.nextInt(5_000)));

@@ -38,7 +38,8 @@ class ChainPageTest {
             "Did the effect happen through this job? <strong>No</strong>",
             "Replaced by another job")
         .doesNotContain("To try again");
-    assertThat(page(second)).contains(ANSWER.formatted("Yes"), "/work/" + job("order-4711").workId());
+    assertThat(page(second))
+        .contains(ANSWER.formatted("Yes"), "/work/" + job("order-4711").workId());
   }
 
   private void run() {

@@ -53,7 +53,8 @@ public final class ChainViewSql {
                   lateral (select {2}, {3} from {4} where {5} = {1} and {6} = member.id offset 0) w (earlier, later),
                   lateral (values (w.earlier, -1), (w.later, 1)) link (id, step)
                 where link.id is not null and member.place * link.step >= 0)
-              select * from member)""",
+              select * from member)\
+              """,
               WORK_IDS,
               ScopedSql.SCOPE_KEY,
               WORK.REPLACES,
@@ -65,7 +66,9 @@ public final class ChainViewSql {
 
   private static final Statement OTHER_JOBS =
       Statement.ofRows(
-          select(qualified(MEMBERS, ID)).from(MEMBERS).where(qualified(MEMBERS, PLACE).ne(inline(0))));
+          select(qualified(MEMBERS, ID))
+              .from(MEMBERS)
+              .where(qualified(MEMBERS, PLACE).ne(inline(0))));
 
   private static final Statement CHAIN = chain();
 

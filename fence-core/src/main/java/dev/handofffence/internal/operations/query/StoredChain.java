@@ -31,7 +31,9 @@ record StoredChain(List<WorkView> jobs, Effect removed) implements ChainView {
     } else if (applied.size() == 1) {
       return "It happened through "
           + keys(applied)
-          + (unknown.isEmpty() ? "." : ", and may also have happened through " + keys(unknown) + ".");
+          + (unknown.isEmpty()
+              ? "."
+              : ", and may also have happened through " + keys(unknown) + ".");
     } else if (removed != Effect.NO) {
       return "The job that decides this was removed by retention.";
     } else if (!unknown.isEmpty()) {
