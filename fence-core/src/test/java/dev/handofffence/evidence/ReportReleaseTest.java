@@ -181,6 +181,57 @@ class ReportReleaseTest {
     assertThat(shop.effect("processing")).isEqualTo(Effect.UNKNOWN);
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "-,Payout January KEY,x   | 0 | 24 | false",
+        ",KEY,x                   | 0 | 35 | false",
+        ",KEY,                    | 0 | 35 | true",
+        ",Invoice 17 KEY 2027,    | 0 | 13 | false",
+        ",,abcKEY123              | 11 | 31 | true",
+        "B7,KEY Dec,              | 0 | 35 | true",
+        "B7,KEYf,                 | 0 | 35 | true",
+        "PAID KEY                 | 0 | 36 | true"
+      })
+  void jobWithAPartOfItsKeyInARow_isNotReleased(
+      String row, int from, int to, boolean isEnqueuedLater) throws IOException {
+    shop.disconnectStandby();
+    List.of("paid", "cut").forEach(shop::attempt);
+    String key = shop.work("cut").providerKey().toString();
+    shop.failOver();
+    (isEnqueuedLater ? List.of("paid", "unsent") : List.of("paid", "unsent", "cut"))
+        .forEach(shop::attempt);
+    String paid = line("paid").reference() + "," + shop.work("paid").providerKey();
+    // A wrong last digit makes the cell look like another key.
+    String cells = key.endsWith("f") ? row.replace("KEYf", "KEY0") : row;
+    String csv =
+        "reference,provider_key,more\n"
+            + (row.startsWith("PAID") ? "" : paid + ",\n")
+            + cells
+                .replace(" Dec", key.endsWith("d") ? " Feb" : " Dec")
+                .replace("PAID ", paid + ",")
+                .replace("KEY", key.substring(from, to));
+    SettlementResult report =
+        apply(
+            SettlementFormat.csv()
+                .allApplied()
+                .trustStatuses()
+                .read(new ByteArrayInputStream(csv.getBytes(UTF_8)))
+                .lines()
+                .toArray(SettlementLine[]::new));
+    shop.foreignOperations().forEach(each -> operator.settlements().acknowledge(each, AUDIT));
+    if (isEnqueuedLater) {
+      shop.attempt("cut");
+    }
+
+    CommandResult result = release(report);
+    shop.runLater();
+
+    assertThat(List.of("paid", "cut", "unsent")).map(shop.bank::requests).containsOnly(1);
+    assertThat(result.refused()).isEqualTo(Map.of(Problem.LINE_IGNORED, 1L));
+  }
+
   @Test
   void futureJobInAnIgnoredLine_isReported_althoughItNeedsNoRelease() {
     shop.enqueue("later", request -> request.delay(Duration.ofDays(7)));

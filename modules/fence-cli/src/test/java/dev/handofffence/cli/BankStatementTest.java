@@ -19,23 +19,28 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Applies statements in the layouts of banks, with mappings that the guide teaches. A job is given
  * as its amount and the bank's answer. In a statement, {K1} is the provider key of the first job,
- * and {B1} the same without hyphens.
+ * and {B1} the same without hyphens. {B1:0-20} is a part of it.
  */
 class BankStatementTest {
 
   private static final WorkContract<String, String> PAYOUT =
       WorkContract.of("payout", String.class, String.class, ProviderSafety.RECONCILE_BEFORE_RETRY)
           .amount(job -> Amount.of(new BigDecimal(job.split(" ", -1)[0]), job.split(" ", -1)[1]));
+  private static final Pattern KEY = Pattern.compile("\\{([KB])(\\d)(?::(\\d+)-(\\d+))?}");
   private static final String DEBITS = " --decimal-mark . --payment-sign - ";
 
   @AutoClose private final Shell shell = Shell.initialized();
@@ -91,7 +96,7 @@ class BankStatementTest {
         """;
 
     assertThat(assertAgrees(csv, mapping, "YES YES YES"))
-        .containsPattern("like payments +EUR +-900.00")
+        .containsPattern("like payments +EUR +900.00")
         .containsPattern("opposite +EUR +70.00");
     assertAgrees(csv, mapping, "YES YES YES");
     assertThat(apply(csv + "2027-01-06,{B1},-250.00\n", mapping).out()).contains("Duplicate: 1.");
@@ -145,7 +150,7 @@ class BankStatementTest {
             "--column reference=Number --column provider_key=Key --all-applied --column original_amount=5 --column original_currency=6"
                 + DEBITS,
             "YES YES YES YES");
-    assertThat(out).containsPattern("EUR +-396.60").doesNotContain("USD");
+    assertThat(out).containsPattern("EUR +396.60").doesNotContain("USD");
   }
 
   @Test
@@ -163,7 +168,7 @@ class BankStatementTest {
             "--column reference='Transfer ID' --column provider_key='Payment reference' --all-applied"
                 + DEBITS,
             "YES YES");
-    assertThat(out).contains("-2.30");
+    assertThat(out).contains(" 2.30");
   }
 
   @Test
@@ -188,6 +193,120 @@ class BankStatementTest {
         csv,
         columns + "--status Completed=applied --status Denied=rejected --ignore Type=Conversion",
         "YES UNKNOWN UNKNOWN");
+  }
+
+  @Test
+  void keyThatRunsOverTwoCells_isReported_untilBothAreMapped() throws IOException {
+    send("250 EUR lost", "80 EUR lost");
+    String csv =
+        """
+        Day;Amount;Text.0;Text.1
+        05.01.27;-250.00;Payout January {B1:0-20};{B1:20-32} thanks
+        05.01.27;-900.00;Office rent;
+        """;
+    String mapping = "--column provider_key=Text.0 --all-applied --currency EUR" + DEBITS;
+
+    assertKeyNotRead(apply(csv, mapping));
+    assertAgrees(csv, mapping + "--column provider_key=Text.1", "YES UNKNOWN");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"x,{K1:0-35}\n", "x,Payout {B1:0-12}", "{B1},Payout\n", "{B1:9-25},\n"})
+  void keyThatIsCutOrInAnotherColumn_isReported(String cells) throws IOException {
+    send("250 EUR lost", "80 EUR lost");
+
+    assertKeyNotRead(
+        apply(
+            "Amount,Info,Text\n-250.00," + cells,
+            "--column provider_key=Text --all-applied --currency EUR" + DEBITS));
+  }
+
+  private void assertKeyNotRead(Shell.Result result) {
+    assertThat(result.exit()).as("%s", result).isEqualTo(ExitCode.PROBLEMS_FOUND);
+    assertThat(result.out()).containsPattern("KEY_NOT_READ .*job1").doesNotContain("job2");
+    assertThat(effects()).isEqualTo("UNKNOWN UNKNOWN");
+  }
+
+  @Test
+  void keyInARowThatTheMappingIgnores_isNoDiscrepancy() throws IOException {
+    send("250 EUR lost");
+    assertAgrees(
+        "Amount,Type,Text\n-250.00,Hold,Payout {B1}\n",
+        "--column provider_key=Text --ignore Type=Hold --all-applied --currency EUR" + DEBITS,
+        "UNKNOWN");
+  }
+
+  @Test
+  void keyOnAContinuationRow() throws IOException {
+    send("250 SGD lost", "80 SGD lost");
+    String csv =
+        """
+        Date,Description,Withdrawals,Deposits
+        05/01/2027,TRANSFER,250.00,
+        ,First seller {B1:0-9}
+        ,{B1:9-32}
+        05/01/2027,RENT,900.00,
+        ,January""";
+    String key = "--column provider_key=Description --all-applied ";
+    String mapping =
+        key
+            + "--column amount=Withdrawals --column opposite_amount=Deposits --decimal-mark . --currency SGD";
+    String credit = "Date,Description,Withdrawals,Deposits\n05/01/2027,RETURN,,80.00\n,{B2},,\n";
+
+    for (String each : List.of(mapping, key + "--trust-statuses")) {
+      assertThat(apply(credit, each).err())
+          .contains("--continuation-rows")
+          .doesNotContain("--ignore", "--trust-statuses");
+    }
+    assertThat(assertAgrees(csv, mapping + " --continuation-rows", "YES UNKNOWN"))
+        .contains("Ignored: 1.");
+    assertThat(apply(credit, mapping + " --continuation-rows").out()).contains("Contradicted: 1.");
+    assertThat(effects()).isEqualTo("YES UNKNOWN");
+  }
+
+  @Test
+  void quotesWithinAQuotedCell() throws IOException {
+    send("250 EUR lost");
+    String csv =
+        """
+        "Payee","Text","Amount","Currency"
+        "Cafe "Corner"","Card at Cafe "Corner" Vilnius","-12.20","EUR"
+        "Seller, first","{B1}","-250.00","EUR"
+        """;
+    String mapping = "--column provider_key=Text --all-applied" + DEBITS;
+    String lenient = mapping + "--unescaped-quotes";
+
+    assertThat(apply(csv, mapping).err()).contains("--unescaped-quotes");
+    assertThat(apply(csv + "\"Seller\",\"7d0f", lenient).err()).contains("incomplete");
+    assertThat(apply(csv.replace("Corner\" V", "Corner V") + "\"\n", lenient).err())
+        .contains("Line 2", "not closed");
+    assertAgrees(csv, lenient, "YES");
+  }
+
+  @Test
+  void rowsWiderThanTheHeader_areReadByNumbers() throws IOException {
+    send("250 EUR lost");
+    String csv = "Date,Text,Amount\n05.01.27,{B1},-250.00,750.00\n06.01.27,Rent,-9.00,741.00\n";
+    String mapping = " --all-applied --currency EUR" + DEBITS;
+
+    assertThat(apply(csv, "--column provider_key=Text" + mapping).err())
+        .contains("by its number")
+        .doesNotContain("--ignore");
+    assertAgrees(csv, "--column provider_key=2 --column amount=3" + mapping, "YES");
+  }
+
+  @Test
+  void fileThatEndsInAShortenedAmount_isRefused() throws IOException {
+    send("5 EUR lost", "43.10 EUR lost");
+    String csv = "Text;Amount\n{B1};-5.00\n{B2};-43.10";
+    String mapping = "--column provider_key=Text --all-applied --currency EUR" + DEBITS;
+
+    for (int cut : List.of(1, 3, 4)) {
+      assertThat(apply(csv.substring(0, csv.length() - cut), mapping).err())
+          .contains("Line 3", "incomplete");
+    }
+    assertAgrees(csv, mapping, "YES YES");
+    assertAgrees(csv.replace("43.10", "43.1\n"), mapping, "YES YES");
   }
 
   @Test
@@ -256,12 +375,16 @@ class BankStatementTest {
             .toList());
   }
 
+  private String key(MatchResult mark) {
+    String key = queue.find(PAYOUT, "job" + mark.group(2)).orElseThrow().providerKey().toString();
+    String text = mark.group(1).equals("B") ? key.replace("-", "") : key;
+    return mark.group(3) == null
+        ? text
+        : text.substring(Integer.parseInt(mark.group(3)), Integer.parseInt(mark.group(4)));
+  }
+
   private Shell.Result apply(String csv, String mapping) throws IOException {
-    String text = csv;
-    for (int n = 1; n <= jobs; n++) {
-      String key = queue.find(PAYOUT, "job" + n).orElseThrow().providerKey().toString();
-      text = text.replace("{K" + n + "}", key).replace("{B" + n + "}", key.replace("-", ""));
-    }
+    String text = KEY.matcher(csv).replaceAll(this::key);
     return shell.fence(
         "settlement",
         "apply",
