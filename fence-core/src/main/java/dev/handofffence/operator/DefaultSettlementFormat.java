@@ -46,6 +46,8 @@ record DefaultSettlementFormat(Mapping mapping) implements SettlementFormat {
     String known = mapping.names().getOrDefault(Objects.requireNonNull(column, "column"), name);
     if (known.equals(name)) {
       return with(draft -> draft.names.put(column, name));
+    } else if (column == Column.PROVIDER_KEY && !known.isEmpty() && !name.isEmpty()) {
+      return with(draft -> draft.moreKeyColumns.add(name));
     }
     throw invalid(
         "the column %s is already %s%s"
@@ -85,6 +87,16 @@ record DefaultSettlementFormat(Mapping mapping) implements SettlementFormat {
   @Override
   public SettlementFormat trustStatuses() {
     return with(draft -> draft.trustsStatuses = true);
+  }
+
+  @Override
+  public SettlementFormat continuationRows() {
+    return with(draft -> draft.hasContinuationRows = true);
+  }
+
+  @Override
+  public SettlementFormat unescapedQuotes() {
+    return with(draft -> draft.hasUnescapedQuotes = true);
   }
 
   @Override

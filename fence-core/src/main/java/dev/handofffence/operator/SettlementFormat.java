@@ -97,14 +97,15 @@ public sealed interface SettlementFormat permits DefaultSettlementFormat {
   }
 
   /**
-   * Names a column, which the file must then have.
+   * Names a column, which the file must then have. {@link Column#PROVIDER_KEY} can be given several
+   * columns, whose cells are then read as one text, in the order of the calls.
    *
    * @param column what the column holds
    * @param name its name in the header, or its number, counted from 1. A format that has only
    *     numbers, including one for the reference or the provider key, reads a file without a
    *     header.
    * @return a copy with this column
-   * @throws FenceException {@link Problem#INVALID_REQUEST} if the column already has another name
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if any other column already has a name
    */
   @CheckReturnValue
   SettlementFormat column(Column column, String name);
@@ -167,12 +168,31 @@ public sealed interface SettlementFormat permits DefaultSettlementFormat {
   /**
    * States that the file has no credits, so that every applied or pending line is a payment. If
    * amounts are not read, it also states that every reversed line undoes its whole payment. <b>If
-   * this is false, money that came back counts as paid.</b>
+   * this is false, money that came back counts as paid.</b> It is never true of an account
+   * statement.
    *
    * @return a copy with this statement
    */
   @CheckReturnValue
   SettlementFormat trustStatuses();
+
+  /**
+   * States that the text with the provider key goes on in the rows below a booking. Such a row has
+   * text only in the key's columns, and its first cell is empty. A booking can have 100 of them.
+   *
+   * @return a copy that adds each such row to the one above it
+   */
+  @CheckReturnValue
+  SettlementFormat continuationRows();
+
+  /**
+   * States that the file does not double the quotes within a quoted cell. A cell can then have no
+   * line break, and no space before its first quote.
+   *
+   * @return a copy that reads such cells
+   */
+  @CheckReturnValue
+  SettlementFormat unescapedQuotes();
 
   /**
    * Reads the amounts in major units, such as euros. They may have a sign, thousands separators and

@@ -41,6 +41,13 @@ public interface SettlementResult {
    */
   List<Job> contradicted();
 
+  /**
+   * {@return the jobs with an unknown effect and no line, whose key stands in the report anyway} It
+   * is cut, split or in {@linkplain SettlementLine#otherText another place}, so the job may have
+   * paid. A job whose whole key is that of an ignored line is left out. No conflict is stored.
+   */
+  List<Job> keyNotRead();
+
   /** {@return the lines that have another amount or currency than their job} */
   List<AmountDifference> amountDifferences();
 
@@ -62,6 +69,7 @@ public interface SettlementResult {
         && withoutJob().isEmpty()
         && missing().isEmpty()
         && contradicted().isEmpty()
+        && keyNotRead().isEmpty()
         && amountDifferences().isEmpty();
   }
 
@@ -85,7 +93,7 @@ public interface SettlementResult {
   }
 
   /**
-   * The sums of the lines in one currency, with the signs that the report gives them. A copy of a
+   * The sums of the lines in one currency, without their signs. A copy of a
    * line counts once, and a rejected line not at all.
    *
    * <p>Immutable, and compared by value.

@@ -380,7 +380,7 @@ class SettlementAmountTest {
 
     assertThat(result.duplicates()).hasSize(duplicates);
     assertThat(shop.conflicts(ORDER).isEmpty()).isEqualTo(duplicates == 0);
-    assertThat(result.totals().getFirst().fees()).isEqualTo(euros(duplicates == 0 ? -cents : 0));
+    assertThat(result.totals().getFirst().fees()).isEqualTo(euros(duplicates == 0 ? cents : 0));
   }
 
   @Test
@@ -531,7 +531,7 @@ class SettlementAmountTest {
         .map(each -> List.of(each.applied(), each.pending(), each.reversed(), each.withoutJob()))
         .map(Object::toString)
         .containsExactly(
-            "[EUR -28.20, EUR -10.00, EUR 10.00, EUR -8.20]", "[JPY 1500, JPY 0, JPY 0, JPY 0]");
+            "[EUR 28.20, EUR 10.00, EUR 10.00, EUR 8.20]", "[JPY 1500, JPY 0, JPY 0, JPY 0]");
     assertThat(result.compared()).isEqualTo(4);
     assertThat(result.uncompared()).isEqualTo(2);
     assertThat(operator.conflicts()).isEmpty();

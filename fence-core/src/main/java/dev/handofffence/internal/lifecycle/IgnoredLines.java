@@ -1,45 +1,72 @@
 package dev.handofffence.internal.lifecycle;
 
 import dev.handofffence.internal.ledger.Fact;
+import dev.handofffence.internal.store.ProviderKey;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /**
- * The references and provider keys in the lines of a report that were not recorded. Such a line may
- * be a payment, so its job is not absent from the report. The job may be enqueued only later.
+ * The references and provider keys in the lines of a report that were not recorded, and the parts
+ * of keys in its texts. Such a line may be a payment, so its job is not absent from the report. The
+ * job may be enqueued only later.
  *
  * <p>A report can have a fee for each of a million payments, so only 64-bit digests are kept. A
  * collision would refuse the release of a job, and never allow one.
  */
 public final class IgnoredLines {
 
-  private final long[] digests;
+  private final long[] ids;
+  private final long[] parts;
 
-  private IgnoredLines(long[] digests) {
-    this.digests = digests;
+  private IgnoredLines(long[] ids, long[] parts) {
+    this.ids = ids;
+    this.parts = parts;
   }
 
-  /** Whether a line has the job's provider key, or the reference of one of its operations. */
+  /** Whether a line has the job's key or a part of it, or the reference of one of its operations. */
   public boolean name(Job job, UUID providerKey) {
-    return contains(providerKey.toString())
-        || job.storedFacts().map(Fact::reference).filter(Objects::nonNull).anyMatch(this::contains);
+    return has(ids, providerKey.toString())
+        || hasOnlyInText(providerKey)
+        || job.storedFacts()
+            .map(Fact::reference)
+            .filter(Objects::nonNull)
+            .anyMatch(reference -> has(ids, reference));
   }
 
+  /** Whether a text has a part of a key that is not that of an ignored line. */
+  public boolean hasOnlyInText(UUID providerKey) {
+    return hasParts()
+        && !has(ids, providerKey.toString())
+        && ProviderKey.partsOf(providerKey).anyMatch(part -> has(parts, part));
+  }
+
+  public boolean hasParts() {
+    return parts.length > 0;
+  }
+
+  /** Whether no line was ignored. */
   public boolean isEmpty() {
-    return digests.length == 0;
+    return ids.length == 0;
   }
 
-  /** Returns a builder that begins with these lines. */
-  public Builder toBuilder() {
-    Builder builder = new Builder();
-    Arrays.stream(digests).forEach(builder.digests);
-    return builder;
+  /** Returns a copy with more references and keys. */
+  public IgnoredLines with(Stream<String> more) {
+    return new IgnoredLines(
+        sorted(LongStream.concat(Arrays.stream(ids), more.mapToLong(IgnoredLines::digest))), parts);
   }
 
-  private boolean contains(String id) {
-    return Arrays.binarySearch(digests, digest(id)) >= 0;
+  private static boolean has(long[] digests, String text) {
+    return Arrays.binarySearch(digests, digest(text)) >= 0;
+  }
+
+  /** Sorts in place, because a stream would make another copy. */
+  private static long[] sorted(LongStream digests) {
+    long[] all = digests.toArray();
+    Arrays.sort(all);
+    return all;
   }
 
   /** FNV-1a, because the 32 bits of a string's hash code would collide in a large report. */
@@ -51,15 +78,21 @@ public final class IgnoredLines {
 
   /** Collects the lines of one report. */
   public static final class Builder {
-    private final LongStream.Builder digests = LongStream.builder();
+    private final LongStream.Builder ids = LongStream.builder();
+    private final LongStream.Builder parts = LongStream.builder();
 
     /** Adds a reference, or a provider key in its canonical form. */
     public void add(String id) {
-      digests.add(digest(id));
+      ids.add(digest(id));
+    }
+
+    /** Adds one of the {@link ProviderKey#partsIn parts} of a text. */
+    public void addPart(String part) {
+      parts.add(digest(part));
     }
 
     public IgnoredLines build() {
-      return new IgnoredLines(digests.build().sorted().toArray());
+      return new IgnoredLines(sorted(ids.build()), sorted(parts.build()));
     }
   }
 }

@@ -35,7 +35,7 @@ final class FormatOptions {
   /** A method of {@link SettlementFormat}, as a refusal names it. */
   private static final Pattern SETTING =
       Pattern.compile(
-          "\\b(?<name>column|status|ignore|only|allApplied|trustStatuses|decimalMark|minorUnits|paymentSign|paymentDirection|currency|encoding)"
+          "\\b(?<name>column|status|ignore|only|allApplied|trustStatuses|continuationRows|unescapedQuotes|decimalMark|minorUnits|paymentSign|paymentDirection|currency|encoding)"
               + "\\(((?<column>[A-Z_]+), )?(\\.\\.)?\\)");
 
   private static final int MAX_MAPPING_BYTES = 64 * 1024;
@@ -45,7 +45,7 @@ final class FormatOptions {
       names = "--column",
       paramLabel = "COLUMN=NAME",
       description =
-          "The file's name or number for reference, provider_key, status, code, amount, opposite_amount, direction, currency, original_amount, original_currency or line_id. An empty name leaves it out.")
+          "The file's name or number for reference, provider_key, status, code, amount, opposite_amount, direction, currency, original_amount, original_currency or line_id. An empty name leaves it out. provider_key can have several.")
   private List<String> columns = new ArrayList<>();
 
   @Option(
@@ -73,8 +73,18 @@ final class FormatOptions {
 
   @Option(
       names = "--trust-statuses",
-      description = "States that the file has no credits and no partial returns.")
+      description = "States that the file has no credits and no partial returns. Never use it for an account statement.")
   private boolean trustsStatuses;
+
+  @Option(
+      names = "--continuation-rows",
+      description = "States that the text with the key goes on in the rows below a booking.")
+  private boolean hasContinuationRows;
+
+  @Option(
+      names = "--unescaped-quotes",
+      description = "States that the file does not double the quotes within a quoted cell.")
+  private boolean hasUnescapedQuotes;
 
   @Option(
       names = "--decimal-mark",
@@ -171,6 +181,8 @@ final class FormatOptions {
     }
     format = isAllApplied ? format.allApplied() : format;
     format = trustsStatuses ? format.trustStatuses() : format;
+    format = hasContinuationRows ? format.continuationRows() : format;
+    format = hasUnescapedQuotes ? format.unescapedQuotes() : format;
     format = decimalMark == null ? format : format.decimalMark(decimalMark);
     format = hasMinorUnits ? format.minorUnits() : format;
     format = paymentSign == null ? format : format.paymentSign(paymentSign);

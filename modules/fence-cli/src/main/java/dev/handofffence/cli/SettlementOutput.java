@@ -35,6 +35,12 @@ record SettlementOutput(SettlementResult result, SettlementFile file, boolean is
         result.compared(),
         result.amountDifferences().size(),
         result.uncompared());
+    if (!result.keyNotRead().isEmpty()) {
+      out.printf(
+          Locale.ROOT,
+          "Key not read: %,d. These jobs may have paid: their key is cut, split, or in a column that is not mapped as provider_key.%n",
+          result.keyNotRead().size());
+    }
     totals().print(out, false);
     ignoredTotals().print(out, false);
   }
@@ -102,6 +108,7 @@ record SettlementOutput(SettlementResult result, SettlementFile file, boolean is
     }
     add(rows, "MISSING", result.missing());
     add(rows, "CONTRADICTED", result.contradicted());
+    add(rows, "KEY_NOT_READ", result.keyNotRead());
     for (AmountDifference each : result.amountDifferences()) {
       rows.row()
           .with("discrepancy", "AMOUNT_DIFFERS")

@@ -17,6 +17,7 @@ import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.SettlementResult;
 import dev.handofffence.operator.WorkConflict;
+import dev.handofffence.operator.WorkView;
 import java.math.BigDecimal;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -63,9 +64,19 @@ final class Findings {
    */
   private final Map<UUID, Discrepancy> undescribed = new LinkedHashMap<>();
 
+  private final Map<UUID, SettlementResult.Job> keyNotRead = new TreeMap<>();
+
   private long resolved;
   private long compared;
   private long uncompared;
+
+  /** Adds a job whose key stands in a text, unless it turns out to have a line. */
+  void addKeyInText(WorkView job) {
+    keyNotRead.put(
+        job.workId(),
+        new Views.SettlementResult.Job(
+            job.scope(), job.contract(), job.key(), job.workId(), List.of(), Optional.empty()));
+  }
 
   /**
    * Adds a job that has been checked.
@@ -76,6 +87,7 @@ final class Findings {
   void add(Change change, JobLines listed, boolean isExpected, boolean isLacking) {
     resolved += change.settlement().resolves() ? 1 : 0;
     for (SettlementLine line : listed.lines()) {
+      keyNotRead.remove(change.workId());
       if (JobLines.movesMoney(line) && listed.expected() != null && line.amount().isPresent()) {
         compared++;
       } else if (JobLines.movesMoney(line)) {
@@ -84,7 +96,7 @@ final class Findings {
     }
     for (SettlementLine fee : listed.fees()) {
       Amount amount = fee.amount().orElseThrow();
-      sumsOf(amount).fees = sumsOf(amount).fees.add(amount.value());
+      sumsOf(amount).fees = sumsOf(amount).fees.add(amount.value().abs());
     }
     Optional<Kind> kind =
         isLacking
@@ -92,19 +104,19 @@ final class Findings {
             : kindOf(listed, isExpected, change.settlement().contradictions());
     Amount expected = listed.expected();
     if (expected != null && kind.equals(Optional.of(Kind.MISSING))) {
-      sumsOf(expected).missing = sumsOf(expected).missing.add(expected.value());
+      sumsOf(expected).missing = sumsOf(expected).missing.add(expected.value().abs());
     }
     if (kind.isPresent() || !listed.differing().isEmpty()) {
       undescribed.put(change.workId(), new Discrepancy(listed, kind));
     }
   }
 
-  /** Adds a line as it was booked. */
+  /** Adds the amount that a line has booked. */
   void addToTotals(SettlementLine line, boolean hasJob) {
     if (line.amount().isEmpty() || !JobLines.movesMoney(line)) {
       return;
     }
-    BigDecimal value = line.amount().get().value();
+    BigDecimal value = line.amount().get().value().abs();
     Sums sums = sumsOf(line.amount().get());
     if (line.isOpposite() && !hasJob) {
       sums.oppositeWithoutJob = sums.oppositeWithoutJob.add(value);
@@ -202,6 +214,7 @@ final class Findings {
         withoutJob,
         jobsByKind.getOrDefault(Kind.MISSING, List.of()),
         jobsByKind.getOrDefault(Kind.CONTRADICTED, List.of()),
+        List.copyOf(keyNotRead.values()),
         differences,
         compared,
         uncompared,

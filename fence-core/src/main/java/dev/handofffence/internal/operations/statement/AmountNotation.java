@@ -65,6 +65,14 @@ public enum AmountNotation {
     return Optional.of(Amount.of(new BigDecimal(digits.toString()), code));
   }
 
+  /** Returns the number of digits behind the decimal mark of a cell. */
+  int decimals(String cell) {
+    Matcher parts = pattern.matcher(cell);
+    return cell.length() <= MAX_LENGTH && parts.matches() && parts.group("fraction") != null
+        ? parts.group("fraction").length()
+        : 0;
+  }
+
   /** Whether a cell that was parsed has the mark CR, and not just a currency such as CRC. */
   static boolean marksCredit(String cell, Currency currency) {
     return withoutCurrency(cell, currency).contains("CR");

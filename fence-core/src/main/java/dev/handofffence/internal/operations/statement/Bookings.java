@@ -27,6 +27,9 @@ final class Bookings {
   /** Whether the positive amounts are marked as credits; null until the first has been read. */
   private @Nullable Boolean marksCredits;
 
+  /** The fewest decimals that an amount in a row's last cell has had; -1 until one is read. */
+  private int fewestDecimals = -1;
+
   Bookings(Mapping mapping, ReportColumns columns) {
     this.mapping = mapping;
     this.columns = columns;
@@ -41,6 +44,20 @@ final class Bookings {
     }
     boolean isOwn = own.isPresent() && !isMoney(opposite);
     return (isOwn ? own : opposite).map(amount -> new Booking(amount, isOwn));
+  }
+
+  /** Refuses a file that ends in an amount with fewer decimals than all those above it. */
+  void requireWhole(Row row) {
+    if (row.cells().getLast().isEmpty()
+        || !(columns.endsWith(row, Column.AMOUNT) || columns.endsWith(row, Column.OPPOSITE_AMOUNT))) {
+      return;
+    }
+    int decimals = mapping.amounts().orElseThrow().decimals(row.cells().getLast());
+    if (row.endsFile() && decimals < fewestDecimals) {
+      throw row.refusal(
+          "the file ends in an amount with fewer decimals than the others, so its download may be incomplete. If the amount is right, add a line break after it");
+    }
+    fewestDecimals = fewestDecimals < 0 ? decimals : Math.min(fewestDecimals, decimals);
   }
 
   /** Returns the amount before a conversion. Banks leave it empty or zero if there was none. */

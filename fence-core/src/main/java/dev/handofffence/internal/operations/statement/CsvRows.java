@@ -28,19 +28,24 @@ final class CsvRows {
   private static final int MAX_FIELD_CHARS = 1_000_000;
   private static final int MAX_INVALID_TITLES = 50;
   private static final List<Character> SEPARATORS = List.of('|', '\t', ';', ',');
+  private static final Pattern LINE_BREAK = Pattern.compile("[\r\n]");
+  private static final String IF_UNESCAPED =
+      " If the bank does not double the quotes within a cell, state that with unescapedQuotes().";
 
   /** Also the spaces that {@link String#strip} keeps, which come with text from a web page. */
   private static final Pattern PADDING =
       Pattern.compile("^[\\s\\p{Z}\\p{Cf}]+|(?<![\\s\\p{Z}\\p{Cf}])[\\s\\p{Z}\\p{Cf}]+$");
 
   private final Table table;
+  private final Mapping mapping;
   private final LastLine input;
   private final Iterator<CsvRecord> records;
 
-  private CsvRows(Table table, InputStream bytes, Charset encoding) {
+  private CsvRows(Table table, InputStream bytes, Mapping mapping) {
     this.table = table;
+    this.mapping = mapping;
     this.input = new LastLine(bytes);
-    CsvReader<CsvRecord> csv = reader(table.separator()).ofCsvRecord(input, encoding);
+    CsvReader<CsvRecord> csv = reader(table.separator(), mapping).ofCsvRecord(input, mapping.encoding());
     csv.skipLines(Math.toIntExact(Math.max(0, table.header().number() - 1)));
     this.records = csv.iterator();
   }
@@ -51,17 +56,17 @@ final class CsvRows {
    * @param headers the sets of names by which the header is recognized, the preferred one first;
    *     empty if the file has no header
    */
-  static CsvRows open(InputStream bytes, Charset encoding, List<List<String>> headers)
+  static CsvRows open(InputStream bytes, Mapping mapping, List<List<String>> headers)
       throws IOException {
     byte[] head = bytes.readNBytes(MAX_HEAD_BYTES);
     List<Table> readings = new ArrayList<>();
     for (char separator : SEPARATORS) {
-      readings.add(Table.withoutHeader(separator, rowsOf(head, encoding, separator)));
+      readings.add(Table.withoutHeader(separator, rowsOf(head, mapping, separator)));
     }
-    Table table = headers.isEmpty() ? Table.bestOf(readings) : find(readings, headers, encoding);
+    Table table = headers.isEmpty() ? Table.bestOf(readings) : find(readings, headers, mapping.encoding());
     // A pipe cannot be opened again, so the bytes that were examined are put back.
     InputStream whole = new SequenceInputStream(new ByteArrayInputStream(head), bytes);
-    CsvRows rows = new CsvRows(table, whole, encoding);
+    CsvRows rows = new CsvRows(table, whole, mapping);
     if (!headers.isEmpty()) {
       rows.next();
     }
@@ -96,16 +101,16 @@ final class CsvRows {
   }
 
   /** A title line need not be valid CSV with this separator, and the last row may be incomplete. */
-  private static List<Row> rowsOf(byte[] head, Charset encoding, char separator)
+  private static List<Row> rowsOf(byte[] head, Mapping mapping, char separator)
       throws IOException {
     List<Row> rows = new ArrayList<>();
     int skipped = 0;
     for (int failures = 0; failures < MAX_INVALID_TITLES; failures++) {
       try (CsvReader<CsvRecord> csv =
-          reader(separator).ofCsvRecord(new ByteArrayInputStream(head), encoding)) {
+          reader(separator, mapping).ofCsvRecord(new ByteArrayInputStream(head), mapping.encoding())) {
         csv.skipLines(skipped);
         for (CsvRecord record : csv) {
-          rows.add(row(record));
+          rows.add(row(record, false));
           skipped = Math.toIntExact(record.getStartingLineNumber());
         }
         break;
@@ -116,11 +121,13 @@ final class CsvRows {
     return rows;
   }
 
-  private static CsvReader.CsvReaderBuilder reader(char separator) {
+  /** FastCSV cannot both trim around quotes and allow text behind them. */
+  private static CsvReader.CsvReaderBuilder reader(char separator, Mapping mapping) {
     return CsvReader.builder()
         .fieldSeparator(separator)
         .detectBomHeader(true)
-        .trimWhitespacesAroundQuotes(true)
+        .trimWhitespacesAroundQuotes(!mapping.hasUnescapedQuotes())
+        .allowExtraCharsAfterClosingQuote(mapping.hasUnescapedQuotes())
         .allowUnclosedQuote(false)
         .extraFieldStrategy(FieldMismatchStrategy.IGNORE)
         .missingFieldStrategy(FieldMismatchStrategy.IGNORE)
@@ -133,12 +140,16 @@ final class CsvRows {
 
   /** Returns the next row, or null at the end of the file. */
   @Nullable Row next() {
-    return hasNext() ? row(records.next()) : null;
-  }
-
-  /** Whether the file ends in the row that was read last, without a line break. */
-  boolean endsInThisRow() {
-    return !hasNext() && !input.hasLineBreak;
+    if (!hasNext()) {
+      return null;
+    }
+    CsvRecord record = records.next();
+    // A single quote within a cell would swallow the rows below it.
+    if (mapping.hasUnescapedQuotes()
+        && record.getFields().stream().anyMatch(cell -> LINE_BREAK.matcher(cell).find())) {
+      throw row(record, false).refusal("a quote is not closed on that line. Remove or double it");
+    }
+    return row(record, !hasNext() && !input.hasLineBreak);
   }
 
   private boolean hasNext() {
@@ -148,15 +159,15 @@ final class CsvRows {
       String cause = e.getCause() == null ? "" : ": " + e.getCause().getMessage();
       throw new FenceException(
           Problem.INVALID_REQUEST,
-          "The report is not valid CSV, or its download is incomplete. %s%s. Nothing was changed."
-              .formatted(e.getMessage(), cause),
+          "The report is not valid CSV, or its download is incomplete. %s%s.%s Nothing was changed."
+              .formatted(e.getMessage(), cause, mapping.hasUnescapedQuotes() ? "" : IF_UNESCAPED),
           e);
     }
   }
 
-  private static Row row(CsvRecord record) {
+  private static Row row(CsvRecord record, boolean endsFile) {
     return new Row(
-        record.getStartingLineNumber(), record.getFields().stream().map(CsvRows::strip).toList());
+        record.getStartingLineNumber(), record.getFields().stream().map(CsvRows::strip).toList(), endsFile);
   }
 
   private static String strip(String cell) {

@@ -18,16 +18,20 @@ import java.util.regex.Pattern;
  * The settings of a {@code SettlementFormat}.
  *
  * @param names the columns that were given a name, which is empty for one that the file lacks
+ * @param moreKeyColumns the columns in which the text with the provider key goes on
  * @param statuses the values that were given a meaning, {@linkplain #normalize normalized}
  * @param amounts empty if amounts are not read
  */
 public record Mapping(
     Map<Column, String> names,
+    Set<String> moreKeyColumns,
     Map<String, Status> statuses,
     Set<RowFilter> selected,
     Set<RowFilter> ignored,
     boolean isAllApplied,
     boolean trustsStatuses,
+    boolean hasContinuationRows,
+    boolean hasUnescapedQuotes,
     Optional<AmountNotation> amounts,
     Optional<Character> paymentSign,
     Set<String> paymentDirections,
@@ -64,11 +68,14 @@ public record Mapping(
   public Draft toDraft() {
     Draft draft = new Draft();
     draft.names.putAll(names);
+    draft.moreKeyColumns.addAll(moreKeyColumns);
     draft.statuses.putAll(statuses);
     draft.selected.addAll(selected);
     draft.ignored.addAll(ignored);
     draft.isAllApplied = isAllApplied;
     draft.trustsStatuses = trustsStatuses;
+    draft.hasContinuationRows = hasContinuationRows;
+    draft.hasUnescapedQuotes = hasUnescapedQuotes;
     draft.amounts = amounts;
     draft.paymentSign = paymentSign;
     draft.paymentDirections.addAll(paymentDirections);
@@ -80,11 +87,14 @@ public record Mapping(
   /** A copy that can be changed until it is built. A new one has the default settings. */
   public static final class Draft {
     public final Map<Column, String> names = new EnumMap<>(Column.class);
+    public final Set<String> moreKeyColumns = new LinkedHashSet<>();
     public final Map<String, Status> statuses = new HashMap<>();
     public final Set<RowFilter> selected = new LinkedHashSet<>();
     public final Set<RowFilter> ignored = new LinkedHashSet<>();
     public boolean isAllApplied;
     public boolean trustsStatuses;
+    public boolean hasContinuationRows;
+    public boolean hasUnescapedQuotes;
     public Optional<AmountNotation> amounts = Optional.empty();
     public Optional<Character> paymentSign = Optional.empty();
     public final Set<String> paymentDirections = new LinkedHashSet<>();
@@ -94,11 +104,14 @@ public record Mapping(
     public Mapping build() {
       return new Mapping(
           names,
+          moreKeyColumns,
           statuses,
           selected,
           ignored,
           isAllApplied,
           trustsStatuses,
+          hasContinuationRows,
+          hasUnescapedQuotes,
           amounts,
           paymentSign,
           paymentDirections,

@@ -3,6 +3,7 @@ package dev.handofffence.internal.operations.statement;
 import static dev.handofffence.internal.operations.statement.Mapping.defaultName;
 import static dev.handofffence.internal.operations.statement.Mapping.normalize;
 import static dev.handofffence.internal.validation.Arguments.invalid;
+import static java.util.stream.Collectors.joining;
 
 import dev.handofffence.operator.SettlementFormat.Column;
 import java.util.ArrayList;
@@ -27,6 +28,9 @@ final class ReportColumns {
   private final Table table;
   private final Map<Column, Integer> positions = new EnumMap<>(Column.class);
 
+  /** The positions of the columns whose cells make up the text with the provider key. */
+  private final List<Integer> keyPositions = new ArrayList<>();
+
   /** The positions of the columns that select or ignore rows, by name. */
   private final Map<String, Integer> filtered = new HashMap<>();
 
@@ -39,6 +43,8 @@ final class ReportColumns {
         find(name, mapping.requires(column)).ifPresent(at -> positions.put(column, at));
       }
     }
+    Optional.ofNullable(positions.get(Column.PROVIDER_KEY)).ifPresent(keyPositions::add);
+    mapping.moreKeyColumns().forEach(name -> keyPositions.add(find(name, true).orElseThrow()));
     if (!has(Column.STATUS) && !mapping.requires(Column.CODE)) {
       positions.remove(Column.CODE); // so that the mapping must say what such a column means
     }
@@ -68,7 +74,11 @@ final class ReportColumns {
   /** Returns the sets of names by which the header is recognized, or none if there is no header. */
   static List<List<String>> headers(Mapping mapping) {
     List<String> names =
-        Stream.concat(mapping.names().values().stream(), filters(mapping))
+        Stream.of(
+                mapping.names().values().stream(),
+                mapping.moreKeyColumns().stream(),
+                filters(mapping))
+            .flatMap(each -> each)
             .filter(name -> !name.isEmpty() && !isNumber(name))
             .distinct()
             .toList();
@@ -148,7 +158,7 @@ final class ReportColumns {
     } else if (readsAmounts && has(Column.CURRENCY) == mapping.currency().isPresent()) {
       throw table.refusal(
           "Amounts need either a currency column, column(CURRENCY, ..), or one currency, currency(..), and not both.");
-    } else if (has(Column.LINE_ID) && IDS.stream().anyMatch(id -> isSame(id, Column.LINE_ID))) {
+    } else if (has(Column.LINE_ID) && IDS.stream().anyMatch(id -> isSame(Column.LINE_ID, id))) {
       throw table.refusal(
           "line_id must be a column of its own, or a second payment looks like a copy.");
     }
@@ -162,16 +172,16 @@ final class ReportColumns {
     List<String> open = new ArrayList<>(0);
     if (!has(Column.STATUS) && !mapping.isAllApplied()) {
       open.add(
-          "It has no status: name that column with column(STATUS, ..), or state with allApplied() that the file lists only booked lines.");
+          "It has no status: name that column with column(STATUS, ..), or state with allApplied() that the file lists only booked rows.");
     }
     if (!mapping.declaresDirection() && !has(Column.OPPOSITE_AMOUNT)) {
       open.add(
-          "It does not say how payments differ from credits: declare paymentSign(..), paymentDirection(..) or column(OPPOSITE_AMOUNT, ..),"
-              + " or state with trustStatuses() that the file has no credits.");
+          "It does not say how payments differ from credits: declare paymentSign(..), paymentDirection(..) or column(OPPOSITE_AMOUNT, ..)."
+              + " An account statement always needs one of these. For a provider's list that cannot have credits, set trustStatuses() instead.");
     }
     if (!open.isEmpty() && hasOtherColumns(row)) {
       throw table.refusal(
-          "The mapping is incomplete for a report with other columns. " + String.join(" ", open));
+          "The mapping is incomplete. " + String.join(" ", open));
     }
   }
 
@@ -181,7 +191,25 @@ final class ReportColumns {
   }
 
   private boolean isMapped(int position) {
-    return positions.containsValue(position);
+    return positions.containsValue(position) || keyPositions.contains(position);
+  }
+
+  /** Returns the text in which the provider key stands. */
+  String keyText(Row row) {
+    return keyPositions.stream().map(row::cell).collect(joining(" ")).strip();
+  }
+
+  /** Whether a row has nothing but text in the key's columns, behind an empty first cell. */
+  boolean isOnlyText(Row row) {
+    return row.cell(0).isEmpty()
+        && row.filledWidth() > 0
+        && IntStream.range(0, row.cells().size())
+            .allMatch(i -> row.cell(i).isEmpty() || keyPositions.contains(i));
+  }
+
+  /** Whether a column is the last cell of a row. */
+  boolean endsWith(Row row, Column column) {
+    return positions.getOrDefault(column, ABSENT) == row.cells().size() - 1;
   }
 
   boolean has(Column column) {
@@ -189,7 +217,9 @@ final class ReportColumns {
   }
 
   boolean isSame(Column one, Column other) {
-    return Objects.equals(positions.get(one), positions.get(other));
+    return other == Column.PROVIDER_KEY
+        ? keyPositions.contains(positions.getOrDefault(one, ABSENT))
+        : Objects.equals(positions.get(one), positions.get(other));
   }
 
   /** Whether the file has a column, but a row ends before it. */

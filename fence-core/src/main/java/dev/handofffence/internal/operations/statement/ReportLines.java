@@ -37,6 +37,8 @@ public final class ReportLines implements SettlementFile {
   /** A file with more unmapped statuses has probably been given the wrong column. */
   private static final int MAX_UNMAPPED = 20;
 
+  private static final int MAX_CONTINUATIONS = 100;
+
   /** A spreadsheet saves 1234567890123456 as 1.23457E+15, and can save 1234 as 1,234 or 1234.0. */
   private static final Pattern ROUNDED_NUMBER =
       Pattern.compile("\\d([.,]\\d+)?[Ee]\\+\\d+|\\d+[.,]00?|\\d{1,3}(,\\d{3})+([.]00?)?");
@@ -62,6 +64,9 @@ public final class ReportLines implements SettlementFile {
   private long ignored;
   private boolean isConsumed;
 
+  /** The row that was read to see whether it continues the one above it. */
+  private @Nullable Row ahead;
+
   /** The fewest cells that the header or a line has had. */
   private int narrowest;
 
@@ -85,7 +90,7 @@ public final class ReportLines implements SettlementFile {
   public static SettlementFile open(Mapping mapping, InputStream bytes) throws IOException {
     ReportColumns.requireComplete(mapping);
     return new ReportLines(
-        mapping, CsvRows.open(bytes, mapping.encoding(), ReportColumns.headers(mapping)));
+        mapping, CsvRows.open(bytes, mapping, ReportColumns.headers(mapping)));
   }
 
   @Override
@@ -118,7 +123,7 @@ public final class ReportLines implements SettlementFile {
 
   /** Returns the lines of the next row that has any, or none at the end of the file. */
   private List<SettlementLine> next() {
-    for (Row row = rows.next(); row != null && unmapped.size() <= MAX_UNMAPPED; row = rows.next()) {
+    for (Row row = nextRow(); row != null && unmapped.size() <= MAX_UNMAPPED; row = nextRow()) {
       // A spreadsheet saves a cleared row as separators, and joined files repeat their header.
       if (row.filledWidth() > 0 && !row.cells().equals(header.cells())) {
         List<SettlementLine> lines = linesOf(row);
@@ -133,6 +138,21 @@ public final class ReportLines implements SettlementFile {
     return List.of();
   }
 
+  /** Returns the next row with its continuation rows, or null at the end of the file. */
+  private @Nullable Row nextRow() {
+    Row row = ahead == null ? rows.next() : ahead;
+    if (row == null || !mapping.hasContinuationRows()) {
+      return row;
+    }
+    for (int count = 0; (ahead = rows.next()) != null && columns.isOnlyText(ahead); count++) {
+      if (count == MAX_CONTINUATIONS) {
+        throw row.refusal("it has over " + MAX_CONTINUATIONS + " continuation rows");
+      }
+      row = row.continuedBy(ahead);
+    }
+    return row;
+  }
+
   private List<SettlementLine> linesOf(Row row) {
     String value = columns.uncheckedCell(row, Column.STATUS);
     Status status = columns.has(Column.STATUS) ? meanings.get(normalize(value)) : Status.APPLIED;
@@ -142,30 +162,24 @@ public final class ReportLines implements SettlementFile {
             .toList();
     if (row.cells().size() < narrowest
         && ignoredFor.stream().allMatch(String::isEmpty)
-        && rows.endsInThisRow()) {
+        && row.endsFile()) {
       throw row.refusal(
           "the file ends in the middle of it, so its download may be incomplete. If it is a footer, leave it out with ignore(..)");
-    } else if (!ignoredFor.isEmpty()
-        || !columns.isSelected(row)
-        || isNotOurs(row, value)
-        || awaitsId(row, status)) {
-      return ignore(row);
+    } else if (!ignoredFor.isEmpty() || !columns.isSelected(row) || awaitsId(row, status)) {
+      return ignore(row, keysIn(row));
+    } else if (isNotOurs(row, value)) {
+      return ignore(row, Stream.empty()); // the result must show a key in another column
+    } else if (columns.isOnlyText(row)
+        && (columns.has(Column.AMOUNT) || columns.hasOtherColumns(header))) {
+      throw row.refusal(
+          "it has a key, but nothing else. If it continues the text of the row above it, state that with continuationRows()");
     }
     requireWidth(row);
     if (status == null) {
       unmapped.merge(Table.quote(columns.cell(row, Column.STATUS)), 1L, Long::sum);
       return List.of();
     }
-    SettlementLine line = line(row, status, value);
-    // A key in another column than the mapped one finds no job, but must still stop its release.
-    return line.providerKey().isPresent()
-        ? List.of(line)
-        : Stream.concat(
-                Stream.of(line),
-                keysIn(row)
-                    .filter(key -> !line.possibleKeys().contains(key))
-                    .map(ReportLines::ignoredKey))
-            .toList();
+    return List.of(line(row, status, value));
   }
 
   /** Recorded under its key, a pending row would look like another payment than its booking. */
@@ -183,7 +197,7 @@ public final class ReportLines implements SettlementFile {
     Status ofEmpty = meanings.get("");
     boolean hasNoId =
         columns.uncheckedCell(row, Column.REFERENCE).isEmpty()
-            && keysIn(columns.uncheckedCell(row, Column.PROVIDER_KEY)).isEmpty();
+            && keysIn(columns.keyText(row)).isEmpty();
     boolean hasNoAmount =
         columns.has(Column.AMOUNT)
             && columns.uncheckedCell(row, Column.AMOUNT).isEmpty()
@@ -199,10 +213,10 @@ public final class ReportLines implements SettlementFile {
   }
 
   /**
-   * Counts a row, and returns a line for its reference and for each key in it. The row's layout is
-   * not checked, so a key counts in any cell.
+   * Counts a row, and returns a line for its reference, for each of the given keys, and for its
+   * text.
    */
-  private List<SettlementLine> ignore(Row row) {
+  private List<SettlementLine> ignore(Row row, Stream<UUID> keys) {
     ignored++;
     addToIgnoredSums(row);
     List<SettlementLine> lines = new ArrayList<>(2);
@@ -212,7 +226,11 @@ public final class ReportLines implements SettlementFile {
         && reference.chars().noneMatch(Character::isISOControl)) {
       lines.add(SettlementLine.ignored(reference));
     }
-    keysIn(row).map(ReportLines::ignoredKey).forEach(lines::add);
+    keys.map(key -> SettlementLine.ignored(key.toString()).providerKey(key)).forEach(lines::add);
+    SettlementLine text = SettlementLine.ignored("row " + row.number()).otherText(textOf(row, ""));
+    if (!text.keyParts().isEmpty()) {
+      lines.add(text);
+    }
     return lines;
   }
 
@@ -223,14 +241,15 @@ public final class ReportLines implements SettlementFile {
       booking
           .map(Booking::amount)
           .ifPresent(
-              each -> sums.merge(each.currency().getCurrencyCode(), each.value(), BigDecimal::add));
+              each -> sums.merge(each.currency().getCurrencyCode(), each.value().abs(), BigDecimal::add));
     } catch (FenceException _) {
       // A footer can have any text in the place of an amount.
     }
   }
 
-  private static SettlementLine ignoredKey(UUID key) {
-    return SettlementLine.ignored(key.toString()).providerKey(key);
+  /** Returns the cells of a row, apart from one that has been read. */
+  private static String textOf(Row row, String read) {
+    return row.cells().stream().filter(cell -> !cell.equals(read)).collect(joining("|"));
   }
 
   private static Stream<UUID> keysIn(Row row) {
@@ -258,17 +277,22 @@ public final class ReportLines implements SettlementFile {
     excess = excess < 0 ? beyond : excess;
     if (row.filledWidth() > named || beyond != excess) {
       throw row.refusal(
-          "it must have %d fields, but has %d%s"
-              .formatted(named + (beyond == excess ? 0 : excess), row.cells().size(), IF_NOT_OURS));
+          ("it must have %d fields, but has %d. A separator in a text may have moved its cells."
+                  + " If all rows have more fields than the header, give each column by its number%s")
+              .formatted(
+                  named + (beyond == excess ? 0 : excess),
+                  row.cells().size(),
+                  keysIn(row).findAny().isEmpty() ? IF_NOT_OURS : ""));
     }
     narrowest = Math.min(narrowest, row.cells().size());
     columns.requireDeclarations(row);
   }
 
   private SettlementLine line(Row row, Status status, String value) {
-    String text = columns.uncheckedCell(row, Column.PROVIDER_KEY);
+    String text = columns.keyText(row);
     Optional<UUID> key = wholeKey(text);
     String reference = reference(row, keysIn(text), key.isPresent());
+    bookings.requireWhole(row);
     Optional<Booking> booking = bookings.of(row);
     requireAmount(row, status, booking.isPresent());
     boolean hasFailed = status == Status.REJECTED || status == Status.REVERSED;
@@ -300,7 +324,11 @@ public final class ReportLines implements SettlementFile {
             ? keyed
             : row.checked("line_id must have at most 255 characters", () -> keyed.lineId(lineId));
     SettlementLine booked = booking.map(Booking::amount).map(named::amount).orElse(named);
-    return bookings.original(row).map(booked::originalAmount).orElse(booked);
+    return bookings
+        .original(row)
+        .map(booked::originalAmount)
+        .orElse(booked)
+        .otherText(textOf(row, text));
   }
 
   /** A row without an ID of its own is known by its key. The text around a key is no ID. */

@@ -4,13 +4,25 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /**
  * A row of a CSV file, whose cells have no surrounding spaces.
  *
  * @param number the line on which it begins, counted from 1
+ * @param endsFile whether the file ends in it, without a line break
  */
-record Row(long number, List<String> cells) {
+record Row(long number, List<String> cells, boolean endsFile) {
+
+  /** Returns this row with the text of another behind that of each cell. */
+  Row continuedBy(Row next) {
+    return new Row(
+        number,
+        IntStream.range(0, Math.max(cells.size(), next.filledWidth()))
+            .mapToObj(position -> (cell(position) + " " + next.cell(position)).strip())
+            .toList(),
+        false);
+  }
 
   /** Returns a cell, which is empty if the row ends before it. */
   String cell(int position) {

@@ -34,7 +34,7 @@ record Table(char separator, Row header, List<Row> rows) {
             .map(Map.Entry::getKey)
             .orElse(1);
     List<String> numbers = IntStream.rangeClosed(1, width).mapToObj(Integer::toString).toList();
-    return new Table(separator, new Row(0, numbers), rows);
+    return new Table(separator, new Row(0, numbers, false), rows);
   }
 
   /** Returns the reading of a file without a header that divides most of it into cells. */
