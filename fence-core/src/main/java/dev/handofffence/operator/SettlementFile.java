@@ -16,8 +16,8 @@ public interface SettlementFile {
    * if the file cannot be read. The report then changes nothing.
    *
    * @return the lines. An ignored row gives one {@linkplain SettlementLine#ignored ignored line}
-   *     for its reference and one for each key in it, which a release needs. All cells of a row
-   *     are added as its {@linkplain SettlementLine#otherText other text}.
+   *     for its reference and one for each key in it, which a release needs. All cells of a row are
+   *     added as its {@linkplain SettlementLine#otherText other text}.
    */
   Stream<SettlementLine> lines();
 
@@ -27,7 +27,10 @@ public interface SettlementFile {
    */
   long ignored();
 
-  /** {@return for each currency, the sum of the ignored rows in the direction of payments, without signs} */
+  /**
+   * {@return for each currency, the sum of the ignored rows in the direction of payments, without
+   * signs}
+   */
   List<Amount> ignoredTotals();
 
   /** {@return for each currency, the sum of the ignored rows in the other direction} */

@@ -93,8 +93,8 @@ public interface SettlementResult {
   }
 
   /**
-   * The sums of the lines in one currency, without their signs. A copy of a
-   * line counts once, and a rejected line not at all.
+   * The sums of the lines in one currency, without their signs. A copy of a line counts once, and a
+   * rejected line not at all.
    *
    * <p>Immutable, and compared by value.
    */

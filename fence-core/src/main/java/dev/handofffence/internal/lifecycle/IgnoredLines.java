@@ -26,7 +26,9 @@ public final class IgnoredLines {
     this.parts = parts;
   }
 
-  /** Whether a line has the job's key or a part of it, or the reference of one of its operations. */
+  /**
+   * Whether a line has the job's key or a part of it, or the reference of one of its operations.
+   */
   public boolean name(Job job, UUID providerKey) {
     return has(ids, providerKey.toString())
         || hasOnlyInText(providerKey)

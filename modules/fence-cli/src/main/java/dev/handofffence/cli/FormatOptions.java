@@ -73,7 +73,8 @@ final class FormatOptions {
 
   @Option(
       names = "--trust-statuses",
-      description = "States that the file has no credits and no partial returns. Never use it for an account statement.")
+      description =
+          "States that the file has no credits and no partial returns. Never use it for an account statement.")
   private boolean trustsStatuses;
 
   @Option(

@@ -246,7 +246,8 @@ class BankStatementTest {
         ,First seller {B1:0-9}
         ,{B1:9-32}
         05/01/2027,RENT,900.00,
-        ,January""";
+        ,January\
+        """;
     String key = "--column provider_key=Description --all-applied ";
     String mapping =
         key

@@ -49,7 +49,8 @@ final class Bookings {
   /** Refuses a file that ends in an amount with fewer decimals than all those above it. */
   void requireWhole(Row row) {
     if (row.cells().getLast().isEmpty()
-        || !(columns.endsWith(row, Column.AMOUNT) || columns.endsWith(row, Column.OPPOSITE_AMOUNT))) {
+        || !(columns.endsWith(row, Column.AMOUNT)
+            || columns.endsWith(row, Column.OPPOSITE_AMOUNT))) {
       return;
     }
     int decimals = mapping.amounts().orElseThrow().decimals(row.cells().getLast());

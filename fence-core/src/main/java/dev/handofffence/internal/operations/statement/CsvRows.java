@@ -45,7 +45,8 @@ final class CsvRows {
     this.table = table;
     this.mapping = mapping;
     this.input = new LastLine(bytes);
-    CsvReader<CsvRecord> csv = reader(table.separator(), mapping).ofCsvRecord(input, mapping.encoding());
+    CsvReader<CsvRecord> csv =
+        reader(table.separator(), mapping).ofCsvRecord(input, mapping.encoding());
     csv.skipLines(Math.toIntExact(Math.max(0, table.header().number() - 1)));
     this.records = csv.iterator();
   }
@@ -63,7 +64,8 @@ final class CsvRows {
     for (char separator : SEPARATORS) {
       readings.add(Table.withoutHeader(separator, rowsOf(head, mapping, separator)));
     }
-    Table table = headers.isEmpty() ? Table.bestOf(readings) : find(readings, headers, mapping.encoding());
+    Table table =
+        headers.isEmpty() ? Table.bestOf(readings) : find(readings, headers, mapping.encoding());
     // A pipe cannot be opened again, so the bytes that were examined are put back.
     InputStream whole = new SequenceInputStream(new ByteArrayInputStream(head), bytes);
     CsvRows rows = new CsvRows(table, whole, mapping);
@@ -101,13 +103,13 @@ final class CsvRows {
   }
 
   /** A title line need not be valid CSV with this separator, and the last row may be incomplete. */
-  private static List<Row> rowsOf(byte[] head, Mapping mapping, char separator)
-      throws IOException {
+  private static List<Row> rowsOf(byte[] head, Mapping mapping, char separator) throws IOException {
     List<Row> rows = new ArrayList<>();
     int skipped = 0;
     for (int failures = 0; failures < MAX_INVALID_TITLES; failures++) {
       try (CsvReader<CsvRecord> csv =
-          reader(separator, mapping).ofCsvRecord(new ByteArrayInputStream(head), mapping.encoding())) {
+          reader(separator, mapping)
+              .ofCsvRecord(new ByteArrayInputStream(head), mapping.encoding())) {
         csv.skipLines(skipped);
         for (CsvRecord record : csv) {
           rows.add(row(record, false));
@@ -167,7 +169,9 @@ final class CsvRows {
 
   private static Row row(CsvRecord record, boolean endsFile) {
     return new Row(
-        record.getStartingLineNumber(), record.getFields().stream().map(CsvRows::strip).toList(), endsFile);
+        record.getStartingLineNumber(),
+        record.getFields().stream().map(CsvRows::strip).toList(),
+        endsFile);
   }
 
   private static String strip(String cell) {

@@ -180,8 +180,7 @@ final class ReportColumns {
               + " An account statement always needs one of these. For a provider's list that cannot have credits, set trustStatuses() instead.");
     }
     if (!open.isEmpty() && hasOtherColumns(row)) {
-      throw table.refusal(
-          "The mapping is incomplete. " + String.join(" ", open));
+      throw table.refusal("The mapping is incomplete. " + String.join(" ", open));
     }
   }
 

@@ -89,8 +89,7 @@ public final class ReportLines implements SettlementFile {
 
   public static SettlementFile open(Mapping mapping, InputStream bytes) throws IOException {
     ReportColumns.requireComplete(mapping);
-    return new ReportLines(
-        mapping, CsvRows.open(bytes, mapping, ReportColumns.headers(mapping)));
+    return new ReportLines(mapping, CsvRows.open(bytes, mapping, ReportColumns.headers(mapping)));
   }
 
   @Override
@@ -240,8 +239,8 @@ public final class ReportLines implements SettlementFile {
       var sums = bookings.isOpposite(row, booking) ? ignoredOppositeSums : ignoredSums;
       booking
           .map(Booking::amount)
-          .ifPresent(
-              each -> sums.merge(each.currency().getCurrencyCode(), each.value().abs(), BigDecimal::add));
+          .ifPresent(each ->
+              sums.merge(each.currency().getCurrencyCode(), each.value().abs(), BigDecimal::add));
     } catch (FenceException _) {
       // A footer can have any text in the place of an amount.
     }
