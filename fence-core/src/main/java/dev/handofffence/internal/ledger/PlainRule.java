@@ -49,7 +49,8 @@ public record PlainRule(Story story) {
   /**
    * Returns the first fact that voids a success: a reversal of its operation, in whichever order
    * the two arrive, or an operator's later denial. A rejection voids nothing, because either report
-   * may be the wrong one. Only an operator who knew of a reversal can overrule it.
+   * may be the wrong one. A reversal spares only one kind of success: one that an operator records
+   * after that reversal has arrived, and so in the knowledge of it.
    */
   Optional<Fact> voiding(Fact success) {
     List<Fact> reversals =
@@ -72,8 +73,10 @@ public record PlainRule(Story story) {
   }
 
   /**
-   * Judges a success. An operator who knew of every rejection has the last word. Anyone else is
-   * believed if the operation was not rejected, and we can have caused it.
+   * Judges a success. An operator who knew of every rejection has the last word. Any other success
+   * is confirmed only if two conditions hold: its operation has no rejection, and one of this job's
+   * requests can have created that operation. Here and below, {@code rejections()} includes
+   * reversals.
    */
   Standing standing(Fact success, Operation operation) {
     if (success.source() == OPERATOR && !any(story.rejections(), it -> !follows(success, it))) {
@@ -98,9 +101,13 @@ public record PlainRule(Story story) {
   // Operations
 
   /**
-   * An accepted operation is open until it is applied, rejected or reversed. If an operator denies
-   * its success, it does not wait for an outcome again. But a denial of the whole job does not end
-   * one that has had no success, because it can still be paid.
+   * An accepted operation is open until it is applied, rejected or reversed.
+   *
+   * <p>An operator's denial ends an operation only if that has had a success. Suppose that a
+   * payment is accepted and reported as paid, and an operator then finds that it was not paid. Its
+   * outcome has already come, so the job does not wait for another. But if the payment was only
+   * accepted, it stays open even if an operator finds that the whole job has had no effect, because
+   * the provider can still pay it.
    */
   boolean isOpen(Operation operation) {
     boolean hadSuccess = any(operation.reports(), Fact::isSuccess);
@@ -124,9 +131,9 @@ public record PlainRule(Story story) {
 
   /**
    * Returns the provider's answer to a request, or else to a later attempt with the same live
-   * idempotency key, because a key makes only one payment. That does not hold if the later attempt
-   * was declined and never paid. The provider may then free the key, and the first call can still
-   * arrive and pay.
+   * idempotency key, because a key makes only one payment. That does not hold if the later
+   * attempt's operation was <em>declined</em>, which means rejected or reversed without any report
+   * of a success. The provider may then free the key, and the first call can still arrive and pay.
    */
   Optional<Fact> answerTo(Request request) {
     if (request.isAnswered()) {
