@@ -521,7 +521,7 @@ class ReportReleaseTest {
   void emptyReport_releasesNothing() {
     loseAPayout();
 
-    assertRefused(apply(), Problem.CONTRACT_NOT_IN_REPORT, Shop.CONTRACT, "--no-record");
+    assertRefused(apply(), Problem.CONTRACT_NOT_IN_REPORT, Shop.CONTRACT, "without a record");
   }
 
   @Test

@@ -1,7 +1,7 @@
 package dev.handofffence.internal.lifecycle;
 
 import dev.handofffence.internal.ledger.Fact;
-import dev.handofffence.internal.store.ProviderKey;
+import dev.handofffence.internal.store.KeyParts;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.UUID;
@@ -42,7 +42,7 @@ public final class IgnoredLines {
   public boolean hasOnlyInText(UUID providerKey) {
     return hasParts()
         && !has(ids, providerKey.toString())
-        && ProviderKey.partsOf(providerKey).anyMatch(part -> has(parts, part));
+        && KeyParts.of(providerKey).anyMatch(part -> has(parts, part));
   }
 
   public boolean hasParts() {
@@ -88,7 +88,7 @@ public final class IgnoredLines {
       ids.add(digest(id));
     }
 
-    /** Adds one of the {@link ProviderKey#partsIn parts} of a text. */
+    /** Adds one of the {@link KeyParts#in parts} of a text. */
     public void addPart(String part) {
       parts.add(digest(part));
     }

@@ -1,15 +1,12 @@
 package dev.handofffence.internal.store;
 
 import java.nio.ByteBuffer;
-import java.util.BitSet;
 import java.util.HexFormat;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.regex.Pattern;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * Derives a job's provider key from its enqueue request. If a failover loses a job and the
@@ -18,12 +15,6 @@ import java.util.stream.Stream;
  */
 public final class ProviderKey {
   public static final int DIGITS = 32;
-
-  /** Fewer digits of a key would also occur by chance in a large report. */
-  private static final int PART_DIGITS = 12;
-
-  /** Any 16 digits in a row then include one whole part. */
-  private static final int PART_STEP = 5;
 
   private static final Pattern GAPS = Pattern.compile("[-\\h\\v]");
 
@@ -77,41 +68,5 @@ public final class ProviderKey {
       }
     }
     return List.copyOf(keys);
-  }
-
-  /**
-   * Returns samples of a text, by which a key is recognized even if it was cut or split. One of
-   * them is among the {@link #partsOf parts} of each key of which the text has 16 digits in a row,
-   * or 12 at the start of a word.
-   */
-  public static List<String> partsIn(String text) {
-    Set<String> parts = new LinkedHashSet<>();
-    StringBuilder run = new StringBuilder();
-    BitSet words = new BitSet();
-    for (int i = 0; i <= text.length(); i++) {
-      char c = i < text.length() ? text.charAt(i) : '.';
-      if (HexFormat.isHexDigit(c)) {
-        run.append(Character.toLowerCase(c));
-      } else if (Character.isWhitespace(c) || Character.isSpaceChar(c)) {
-        words.set(run.length());
-      } else if (c != '-') {
-        int last = run.length() - PART_DIGITS;
-        for (int at = 0; at <= last; at++) {
-          if (at % PART_STEP == 0 || at == last || words.get(at)) {
-            parts.add(run.substring(at, at + PART_DIGITS));
-          }
-        }
-        run.setLength(0);
-        words.clear();
-      }
-    }
-    return List.copyOf(parts);
-  }
-
-  /** Returns every sample of a key that {@link #partsIn} can take. */
-  public static Stream<String> partsOf(UUID key) {
-    String digits = key.toString().replace("-", "");
-    return IntStream.rangeClosed(0, DIGITS - PART_DIGITS)
-        .mapToObj(at -> digits.substring(at, at + PART_DIGITS));
   }
 }

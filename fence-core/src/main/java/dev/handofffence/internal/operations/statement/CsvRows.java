@@ -124,16 +124,18 @@ final class CsvRows {
   }
 
   /** FastCSV cannot both trim around quotes and allow text behind them. */
+  @SuppressWarnings("removal") // There is no replacement, so only a mapping that needs it calls it.
   private static CsvReader.CsvReaderBuilder reader(char separator, Mapping mapping) {
-    return CsvReader.builder()
+    CsvReader.CsvReaderBuilder builder = CsvReader.builder()
         .fieldSeparator(separator)
         .detectBomHeader(true)
-        .trimWhitespacesAroundQuotes(!mapping.hasUnescapedQuotes())
-        .allowExtraCharsAfterClosingQuote(mapping.hasUnescapedQuotes())
         .allowUnclosedQuote(false)
         .extraFieldStrategy(FieldMismatchStrategy.IGNORE)
         .missingFieldStrategy(FieldMismatchStrategy.IGNORE)
         .maxBufferSize(MAX_FIELD_CHARS);
+    return mapping.hasUnescapedQuotes()
+        ? builder.allowExtraCharsAfterClosingQuote(true)
+        : builder.trimWhitespacesAroundQuotes(true);
   }
 
   Table table() {
