@@ -59,13 +59,17 @@ final class OverviewAlerts {
   /** Renders the alerts. Warnings and notes are not urgent, but rule out the all-clear. */
   Html render(List<Html> failures) {
     addJobsThatNeedAttention();
-    addFailovers();
+    List<FailoverView> failovers = context.operator().failovers().list();
+    addFailovers(failovers);
     addConflicts();
-    addMissingWorkers();
+    List<WorkerView> workers = context.operator().workers().list();
+    addMissingWorkers(workers);
     addOutages();
     addOverdueJobs();
     addFailingCalls();
     addLateRejections();
+    addStandstills(urgency.unserved(workers));
+    addReplayPeriod(failovers);
     addLongAttempts();
     addSchedules();
     addThrottledProviders();
@@ -123,15 +127,14 @@ final class OverviewAlerts {
         group.status().isInProgress() ? "" : "Oldest: " + Labels.duration(group.age()));
   }
 
-  private void addFailovers() {
+  private void addFailovers(List<FailoverView> failovers) {
     if (hasUnrecordedFailover) {
       addUrgent(
           FailoverSection.UNRECORDED,
           FailoverSection.UNRECORDED_ADVICE,
           context.link("/store", "Show the store"));
     }
-    List<FailoverView> open =
-        context.operator().failovers().list().stream().filter(Urgency::isUrgent).toList();
+    List<FailoverView> open = failovers.stream().filter(Urgency::isUrgent).toList();
 
     Html link = context.link("/attention", "Review the failover");
     if (open.stream().anyMatch(FailoverView::isCopy)) {
@@ -160,8 +163,7 @@ final class OverviewAlerts {
     }
   }
 
-  private void addMissingWorkers() {
-    List<WorkerView> workers = context.operator().workers().list();
+  private void addMissingWorkers(List<WorkerView> workers) {
     List<String> unserved = urgency.unserved(workers);
     // After a restore, the application must stay down.
     if (!unserved.isEmpty() && !hasUnrecordedFailover) {
@@ -193,6 +195,21 @@ final class OverviewAlerts {
   }
 
   private void addOutage(String name) {
+    Html advice =
+        urgency
+            .openCircuit(name)
+            .map(provider ->
+                Html.of(
+                    "Check the provider <b>{}</b>, whose circuit breaker holds jobs back until a probe succeeds.",
+                    provider.name()))
+            .orElse(Html.of("Check the provider and your last release."));
+    addUrgent(
+        outageTitle(name),
+        Html.of("{}{}", waitingJobs(name), advice),
+        context.link("/providers", "Show providers"));
+  }
+
+  private List<Html> waitingJobs(String name) {
     List<WorkCount> groups = urgency.recovering(name);
     List<Html> sentences = new ArrayList<>();
     groups.stream()
@@ -210,23 +227,16 @@ final class OverviewAlerts {
         List.of(DisplayStatus.RETRYING, DisplayStatus.CHECKING, DisplayStatus.QUEUED)) {
       long jobs = urgency.count(name, status);
       if (jobs > 0) {
-        sentences.add(
-            Html.of(
-                "{}. ",
-                context.link(
-                    OverviewPage.jobs(name, status),
-                    Labels.count(jobs, "job is ", "jobs are ") + Labels.lower(status))));
+        sentences.add(Html.of("{}. ", jobsLink(name, status, jobs)));
       }
     }
-    sentences.add(
-        urgency
-            .openCircuit(name)
-            .map(provider ->
-                Html.of(
-                    "Check the provider <b>{}</b>, whose circuit breaker holds jobs back until a probe succeeds.",
-                    provider.name()))
-            .orElse(Html.of("Check the provider and your last release.")));
-    addUrgent(outageTitle(name), sentences, context.link("/providers", "Show providers"));
+    return sentences;
+  }
+
+  private Html jobsLink(String name, DisplayStatus status, long jobs) {
+    return context.link(
+        OverviewPage.jobs(name, status),
+        Labels.count(jobs, "job is ", "jobs are ") + Labels.lower(status));
   }
 
   private String outageTitle(String name) {
@@ -292,6 +302,43 @@ final class OverviewAlerts {
     }
   }
 
+  /** Leaves out the contracts whose standstill another alert explains. */
+  private void addStandstills(List<String> unserved) {
+    statistics.contracts().stream()
+        .filter(name -> !urgency.isFailing(name) && !unserved.contains(name))
+        .filter(urgency::isAtStandstill)
+        .limit(MAX_SHOWN)
+        .forEach(name -> {
+          long running = urgency.count(name, DisplayStatus.RUNNING);
+          addNote(
+              Html.of(
+                  "No attempt of <b>{}</b> has gone through in the last minute, as far as workers have reported",
+                  name),
+              Html.of(
+                  "{}{}",
+                  waitingJobs(name),
+                  running == 0
+                      ? Html.EMPTY
+                      : Html.of("{}.", jobsLink(name, DisplayStatus.RUNNING, running))));
+        });
+  }
+
+  /** The period outlasts the acknowledgment, which ends the failover's own alert. */
+  private void addReplayPeriod(List<FailoverView> failovers) {
+    long checking = statistics.count(DisplayStatus.CHECKING);
+    failovers.stream()
+        .filter(failover -> checking > 0 && !Urgency.isUrgent(failover))
+        .flatMap(failover -> failover.replayPeriodEndsAt().stream())
+        .filter(statistics.readAt()::isBefore)
+        .max(Comparator.naturalOrder())
+        .ifPresent(end ->
+            addNote(
+                Html.of(
+                    "Until {}, a new job may repeat one that a failover has lost, so it can be held for a lookup",
+                    Labels.timestamp(end)),
+                jobsLink(contract, DisplayStatus.CHECKING, checking)));
+  }
+
   private void addLongAttempts() {
     statistics.unfinished().stream()
         .filter(count ->
@@ -323,7 +370,7 @@ final class OverviewAlerts {
     }
   }
 
-  /** A provider's short waits are routine. */
+  /** A provider's short waits are routine, as long as attempts go through between them. */
   private void addThrottledProviders() {
     for (ProviderView provider : urgency.providers()) {
       provider
@@ -331,7 +378,9 @@ final class OverviewAlerts {
           .filter(wait ->
               wait.reason() == FlowWait.Reason.THROTTLED && concernsContract(provider.target()))
           .flatMap(FlowWait::until)
-          .filter(statistics.readAt().plus(Duration.ofMinutes(1))::isBefore)
+          .filter(until ->
+              until.isAfter(statistics.readAt().plus(Duration.ofMinutes(1)))
+                  || provider.contracts().stream().noneMatch(urgency::isMoving))
           .ifPresent(until ->
               addNote(
                   Html.of(

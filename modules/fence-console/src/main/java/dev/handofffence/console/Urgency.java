@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Decides which problems the console shows in red, apart from the jobs that need attention. These
@@ -75,6 +76,32 @@ record Urgency(WorkStatistics statistics, List<ProviderView> providers) {
     Instant failure = lastFailure.orElse(Instant.EPOCH);
     return lastBetter.filter(failure::isBefore).isPresent()
         && failure.plus(QUIET).isBefore(statistics.readAt());
+  }
+
+  /**
+   * Whether jobs have waited for a minute, in the queue or after an error, without an attempt going
+   * through. That holds whatever the cause is, and however few jobs there are.
+   */
+  boolean isAtStandstill(String contract) {
+    boolean hasQueue =
+        statistics.unfinished().stream()
+            .filter(count -> count.contract().equals(contract))
+            .filter(count -> count.status() == DisplayStatus.QUEUED)
+            .anyMatch(count -> count.unpausedAge().compareTo(QUIET) > 0);
+    boolean keepsFailing =
+        failingFor(recovering(contract)).compareTo(QUIET) > 0
+            && latest(contract)
+                .filter(latest -> latest.lastErrorAt().equals(Optional.of(latest.lastAt())))
+                .isPresent();
+    return (hasQueue || keepsFailing) && !isMoving(contract);
+  }
+
+  /** Whether an attempt has gone through in the last minute, which includes a decline. */
+  boolean isMoving(String contract) {
+    return latest(contract).stream()
+        .flatMap(latest -> Stream.of(latest.lastSuccessAt(), latest.lastDeclineAt()))
+        .flatMap(Optional::stream)
+        .anyMatch(time -> time.plus(QUIET).isAfter(statistics.readAt()));
   }
 
   Optional<LatestAttempts> latest(String contract) {

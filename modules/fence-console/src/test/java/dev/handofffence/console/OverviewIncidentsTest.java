@@ -3,18 +3,27 @@ package dev.handofffence.console;
 import static dev.handofffence.console.ConsoleFixture.CHARGE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.Evidence;
+import dev.handofffence.LookupDelay;
 import dev.handofffence.Outcome;
 import dev.handofffence.Provider;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.WorkFilter;
+import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Each alert of the overview is on exactly while its cause lasts. */
 class OverviewIncidentsTest {
@@ -164,6 +173,106 @@ class OverviewIncidentsTest {
   }
 
   @Test
+  void queueThatDoesNotMove_rulesOutTheAllClear() {
+    console.queue().enqueueAndCommit(CHARGE.request("order-1", ""));
+    assertThat(overview()).contains(CALM);
+
+    console.advanceTime(Duration.ofMinutes(2));
+    assertThat(overview())
+        .contains("No attempt of <b>charge-card</b> has gone through", "1 job is queued")
+        .doesNotContain(CALM);
+
+    console.operator().flow().pause(FlowTarget.all(), AUDIT);
+    assertThat(overview()).as("the pause explains it").doesNotContain("has gone through");
+  }
+
+  @Test
+  void longQueueThatMoves_isRoutine() {
+    console.runMany(CHARGE, "paid-", 1, Outcome.applied("ok"));
+    console.runMany(CHARGE, "declined-", 1, Outcome.rejected("card_declined"));
+    console.queue().enqueueAndCommit(CHARGE.request("order-1", ""));
+    console.advanceTime(Duration.ofMinutes(2));
+    ageAttempts("2 minutes", "'succeeded'");
+    assertThat(overview()).contains(CALM);
+
+    ageErrors("2 minutes");
+    assertThat(overview()).contains("has gone through").doesNotContain(CALM);
+  }
+
+  @Test
+  void fewJobsThatKeepFailing_ruleOutTheAllClearUntilAnAttemptGoesThrough() {
+    console.runMany(CHARGE, "lost-", 2, WorkExit.retryBeforeEffect("http_401"));
+    console.sql("UPDATE durable.dispatch SET due_at = now() + interval '1 hour'");
+    assertThat(overview()).contains(CALM);
+
+    console.advanceTime(Duration.ofMinutes(2));
+    assertThat(overview())
+        .contains("has gone through", "most often with <code>http_401", "2 jobs are retrying")
+        .doesNotContain(CALM, "banner bad");
+
+    console.runMany(CHARGE, "paid-", 1, Outcome.applied("ok"));
+    ageAttempts("2 minutes", "'succeeded', 'error'");
+    assertThat(overview()).as("a quiet minute after the success").contains(CALM);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void shortWaitThatTheProviderAsksFor_isRoutineOnlyWhileAttemptsGoThrough(boolean isDeclared) {
+    var contract = isDeclared ? CHARGE.provider(Provider.named("bank")) : CHARGE;
+    console.runMany(contract, "paid-", 1, Outcome.applied("ok"));
+    console.runMany(contract, "order-", 1, WorkExit.throttled("http_429", Duration.ofSeconds(59)));
+    assertThat(overview()).contains(CALM);
+
+    ageAttempts("2 minutes", "'succeeded'");
+    assertThat(overview()).contains("has asked to wait until").doesNotContain(CALM);
+  }
+
+  @Test
+  void jobsThatAreCheckedInAReplayPeriod_ruleOutTheAllClear() {
+    console.rotateEpoch();
+    var failovers = console.operator().failovers();
+    failovers.list().forEach(failover -> failovers.acknowledge(failover.id(), AUDIT));
+    console.operator().flow().resume(FlowTarget.all(), AUDIT);
+    assertThat(overview()).contains(CALM);
+
+    var transfer =
+        WorkContract.of(
+            "transfer", String.class, String.class, ProviderSafety.RECONCILE_BEFORE_RETRY);
+    console.registerWorker("bank", Duration.ZERO, transfer.name());
+    console.queue().enqueueAndCommit(transfer.request("order-1", ""));
+    Worker.builder(console.queue())
+        .register(
+            WorkDefinition.of(transfer)
+                .alwaysAuthorized()
+                .send(_ -> Outcome.applied("ok"))
+                .reconcile(LookupDelay.atMost(Duration.ofHours(1)), (_, _) -> Evidence.notFound()))
+        .runOnce(1, Duration.ofMinutes(5));
+    assertThat(overview())
+        .contains("may repeat one that a failover has lost", "1 job is checking")
+        .doesNotContain(CALM);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    // the last two samples, the age of the last one in seconds, the trend to a backlog of one job
+    "1, 10, 50, Shrinking</b>: from 10 to 1",
+    "0, 12, 50, Shrinking</b>: from 12 to 1",
+    "0, 1, 50, Growing</b>: from 0 to 1",
+    "0, 2, -60, Growing</b>: from 0 to 1"
+  })
+  void backlogTrend_turnsOnceTheLastSampleIsOldEnough(int first, int last, int age, String trend) {
+    console.queue().enqueueAndCommit(CHARGE.request("order-1", ""));
+    console.sql(
+        """
+        INSERT INTO durable.backlog_sample (minutes, bucket, contract_name, jobs)
+        VALUES (1, now() - interval '2 minutes', '', %d), (1, now() - interval '%d seconds', '', %d)
+        """
+            .formatted(first, age, last));
+
+    assertThat(overview()).contains(trend);
+  }
+
+  @Test
   void blockedJobs_areCounted() {
     assertThat(overview()).doesNotContain("Blocked");
     console.queue().enqueueAndCommit(CHARGE.request("first", "").orderingKey("alice"));
@@ -178,9 +287,13 @@ class OverviewIncidentsTest {
   }
 
   private void ageErrors(String interval) {
+    ageAttempts(interval, "'error', 'declined'");
+  }
+
+  private void ageAttempts(String interval, String kinds) {
     console.sql(
-        "UPDATE durable.attempt_rollup SET last_at = last_at - interval '%s' WHERE kind IN ('error', 'declined')"
-            .formatted(interval));
+        "UPDATE durable.attempt_rollup SET last_at = last_at - interval '%s' WHERE kind IN (%s)"
+            .formatted(interval, kinds));
   }
 
   private String overview() {
