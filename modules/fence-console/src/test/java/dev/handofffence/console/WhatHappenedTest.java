@@ -225,7 +225,8 @@ class WhatHappenedTest {
                     Map.of("action", "reset", "jobs", "provider:bank"))
                 .body())
         .contains("<dt>New limit</dt><dd>8 concurrent, 10 per minute");
-    assertThat(console.html("/providers")).contains("1 concurrent (override)", ">active<");
+    assertThat(console.html("/providers"))
+        .contains("1 concurrent, 10 per minute (override)", ">active<");
   }
 
   private FlowTarget declareBank() {
