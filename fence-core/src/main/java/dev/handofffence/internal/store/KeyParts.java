@@ -22,8 +22,8 @@ public final class KeyParts {
 
   /**
    * Returns samples of a text, by which a key is recognized even if it was cut or split. One of
-   * them is among the {@link #of parts} of each key of which the text has 16 digits in a row,
-   * or 12 at the start of a word.
+   * them is among the {@link #of parts} of each key of which the text has 16 digits in a row, or 12
+   * at the start of a word.
    */
   public static List<String> in(String text) {
     Set<String> parts = new LinkedHashSet<>();

@@ -126,13 +126,14 @@ final class CsvRows {
   /** FastCSV cannot both trim around quotes and allow text behind them. */
   @SuppressWarnings("removal") // There is no replacement, so only a mapping that needs it calls it.
   private static CsvReader.CsvReaderBuilder reader(char separator, Mapping mapping) {
-    CsvReader.CsvReaderBuilder builder = CsvReader.builder()
-        .fieldSeparator(separator)
-        .detectBomHeader(true)
-        .allowUnclosedQuote(false)
-        .extraFieldStrategy(FieldMismatchStrategy.IGNORE)
-        .missingFieldStrategy(FieldMismatchStrategy.IGNORE)
-        .maxBufferSize(MAX_FIELD_CHARS);
+    CsvReader.CsvReaderBuilder builder =
+        CsvReader.builder()
+            .fieldSeparator(separator)
+            .detectBomHeader(true)
+            .allowUnclosedQuote(false)
+            .extraFieldStrategy(FieldMismatchStrategy.IGNORE)
+            .missingFieldStrategy(FieldMismatchStrategy.IGNORE)
+            .maxBufferSize(MAX_FIELD_CHARS);
     return mapping.hasUnescapedQuotes()
         ? builder.allowExtraCharsAfterClosingQuote(true)
         : builder.trimWhitespacesAroundQuotes(true);
