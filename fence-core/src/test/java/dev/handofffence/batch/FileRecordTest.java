@@ -4,16 +4,25 @@ import static dev.handofffence.fixture.WorkerFixture.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.handofffence.batch.Bank.Mode;
+import dev.handofffence.batch.Bank.Step;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.testing.CapturedLog;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the record of a batch's call, which alone says that a member may have been sent. */
 class FileRecordTest extends BatchFixture {
@@ -103,6 +112,58 @@ class FileRecordTest extends BatchFixture {
     assertAllPaid(30);
     assertThat(bank.files).containsExactly(29, 1);
     assertThat(bank.lookups).hasValue(0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void recordWhoseAnswerIsLost_isSentOnlyWithExactlyItsMembers(boolean losesAMember) {
+    enqueue(3);
+    AtomicBoolean isArmed = new AtomicBoolean(true);
+    Step loseAnswer =
+        () -> {
+          if (isArmed.getAndSet(false)) {
+            if (losesAMember) {
+              Background.run(() -> cancel("2")).join();
+            }
+            throw new SQLException("connection lost", "08006");
+          }
+        };
+    DataSource runtime = afterTheRecord(DataSource.class, store.runtime(), false, loseAnswer);
+
+    store.builder(runtime).register(payouts.definition()).runOnce(3, Duration.ofMinutes(5));
+    settle();
+
+    assertThat(isArmed).isFalse();
+    assertThat(bank.files).containsExactly(losesAMember ? 2 : 3);
+    assertThat(files().split(", ", -1))
+        .hasSize(losesAMember ? 2 : 1)
+        .endsWith(payouts.fileIds.getFirst() + (losesAMember ? " 2/2" : " 3/3"));
+    assertThat(payouts.audit()).containsEntry(PAID, losesAMember ? 2L : 3L);
+  }
+
+  /** Runs a step after each execution of the statement that records a file. */
+  private static <T> T afterTheRecord(Class<T> type, Object target, boolean isRecord, Step step) {
+    InvocationHandler handler =
+        (_, method, arguments) -> {
+          Object result;
+          try {
+            result = method.invoke(target, arguments);
+          } catch (InvocationTargetException e) {
+            throw e.getCause();
+          }
+          if (method.getName().equals("getConnection") && type == DataSource.class) {
+            return afterTheRecord(Connection.class, result, false, step);
+          } else if (method.getName().equals("prepareStatement")
+              && arguments[0].toString().contains("recorded_file")) {
+            return afterTheRecord(PreparedStatement.class, result, true, step);
+          } else if (isRecord && method.getName().equals("execute")) {
+            step.run();
+          }
+          return result;
+        };
+    return type.cast(
+        Proxy.newProxyInstance(
+            FileRecordTest.class.getClassLoader(), new Class<?>[] {type}, handler));
   }
 
   private void settleOthers(int count) {

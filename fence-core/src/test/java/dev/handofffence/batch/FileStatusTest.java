@@ -255,6 +255,17 @@ class FileStatusTest extends FileFixture {
   }
 
   @Test
+  void wrongAmount_isShownInItsConflict() {
+    send(1, ACCEPTS);
+
+    report(paid(1, "a").amount(euros(19)));
+
+    assertThat(store.operator().conflicts())
+        .singleElement()
+        .satisfies(it -> assertThat(it.reportedAmount()).contains(euros(19)));
+  }
+
+  @Test
   void statusesThatCannotBeApplied_areReturned_andStopNoOther() {
     send(2, ACCEPTS);
     TransferStatus unknown = status(1, Outcome.unknown());

@@ -8,6 +8,7 @@ import dev.handofffence.TransferStatus;
 import dev.handofffence.WorkContract;
 import dev.handofffence.internal.jdbc.SqlFunction;
 import dev.handofffence.internal.jobs.Addressee;
+import dev.handofffence.internal.jobs.AmountNotes;
 import dev.handofffence.internal.jobs.FileSql;
 import dev.handofffence.internal.jobs.JobKey;
 import dev.handofffence.internal.jobs.Jobs;
@@ -133,7 +134,8 @@ public final class StatusReport<P> {
               byJob.getOrDefault(job.id(), List.of()).stream()
                   .map(it -> new Status(line(it), it.file()))
                   .toList();
-          return Optional.of(new StatusRule(job, finalReasons).causeOf(own, amount));
+          return Optional.of(
+              new StatusRule(job, finalReasons).causeOf(own, amount, AmountNotes.of(job, cipher)));
         });
   }
 

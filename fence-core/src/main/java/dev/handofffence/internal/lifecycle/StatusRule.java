@@ -43,11 +43,11 @@ public final class StatusRule {
   }
 
   /** Returns the cause for statuses that the application reports. */
-  public Cause causeOf(List<Status> statuses, @Nullable Amount expected) {
+  public Cause causeOf(List<Status> statuses, @Nullable Amount expected, NotedAmounts amounts) {
     List<Status> current = only(statuses, each -> !isAboutEarlierFile(each));
     JobLines listed =
         JobLines.of(job, current.stream().map(Status::line).distinct().toList(), expected);
-    return new Cause.Statuses(facts(current, listed), null);
+    return new Cause.Statuses(amounts.addTo(facts(current, listed), listed), null);
   }
 
   /** Returns the facts of a report's lines, which name no file. */

@@ -270,6 +270,12 @@ sealed interface Fact {
   /** A {@code handoff} row. */
   record HandoffRecord(Instant at, int generation) implements Fact {}
 
+  /**
+   * The handoff of a member of a batch, which permits no request. The record of its file does, and
+   * counts as its {@link HandoffRecord}.
+   */
+  record MemberRecord(Instant at, int generation, boolean isInFile) implements Fact {}
+
   /** An expired lease was recovered, and its permit was settled with the given state. */
   record Recovered(Instant at, int generation, Instant claimedAt, String state) implements Fact {}
 

@@ -208,7 +208,21 @@ final class StoreReader {
         "SELECT * FROM durable.permit WHERE report = 'accepted'",
         row -> add(row, new Fact.Pending(time(row, "ended_at"))));
     forEachRow(
-        "SELECT * FROM durable.handoff",
+        """
+        SELECT h.*, EXISTS (SELECT FROM durable.handoff f
+                            WHERE (f.scope_key, f.work_id, f.lease_generation) = (h.scope_key, h.work_id, h.lease_generation)
+                              AND f.file_id IS NOT NULL) AS is_in_file
+        FROM durable.handoff h WHERE h.awaits_file
+        """,
+        row ->
+            add(
+                row,
+                new Fact.MemberRecord(
+                    time(row, "recorded_at"),
+                    row.getInt("lease_generation"),
+                    row.getBoolean("is_in_file"))));
+    forEachRow(
+        "SELECT * FROM durable.handoff WHERE NOT awaits_file",
         row ->
             add(
                 row,
