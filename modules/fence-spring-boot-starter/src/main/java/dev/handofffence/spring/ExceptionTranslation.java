@@ -2,6 +2,7 @@ package dev.handofffence.spring;
 
 import dev.handofffence.WorkQueue;
 import dev.handofffence.operator.FailoverAdmin;
+import dev.handofffence.operator.FileAdmin;
 import dev.handofffence.operator.FlowAdmin;
 import dev.handofffence.operator.ScheduleAdmin;
 import dev.handofffence.operator.SettlementAdmin;
@@ -36,6 +37,7 @@ record ExceptionTranslation(Object target) implements InvocationHandler {
           SettlementAdmin.class,
           ScheduleAdmin.class,
           FailoverAdmin.class,
+          FileAdmin.class,
           WorkerAdmin.class,
           OperatorTools.class,
           ConflictGroups.class);
