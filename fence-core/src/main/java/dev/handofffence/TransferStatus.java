@@ -56,7 +56,6 @@ public sealed interface TransferStatus permits DefaultTransferStatus {
    * @param fileId the ID that {@code sendBatch} has issued
    * @param code the reason, as for {@link Outcome#rejected(String)}
    * @return the status
-   * @throws FenceException {@link Problem#INVALID_REQUEST} if the code is invalid
    */
   static TransferStatus fileRejected(String fileId, String code) {
     String checked = Outcome.rejected(code).rejectionCode().orElseThrow();

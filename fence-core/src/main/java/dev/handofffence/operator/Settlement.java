@@ -80,6 +80,8 @@ public sealed interface Settlement permits DefaultSettlement {
    * @param codes the codes that every copy of a request would get, such as that of a closed
    *     account. <b>With any other code, a job can end with {@code NO} and then be paid.</b>
    * @return a copy with these reasons, besides any earlier ones
+   * @throws FenceException {@link Problem#INVALID_REQUEST} if a code is not in the normalized form
+   *     of {@link dev.handofffence.Outcome#rejected(String)}
    */
   @CheckReturnValue
   Settlement finalReasons(Set<String> codes);

@@ -4,6 +4,7 @@ import static dev.handofffence.TransferStatus.fileAccepted;
 import static dev.handofffence.TransferStatus.fileBooked;
 import static dev.handofffence.TransferStatus.fileRejected;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.Effect;
 import dev.handofffence.Outcome;
@@ -58,6 +59,16 @@ class FileStatusTest extends FileFixture {
 
     report(paid(1, "original").inFile(file));
     assertJobs(PAID);
+  }
+
+  @Test
+  void finalReasonThatNoDeclineCanHave_isRefused() {
+    Set<String> reasons = Set.of("AC01 AC04");
+
+    assertThatThrownBy(() -> store.queue().reportStatuses(contract, reasons, List.of()))
+        .hasMessageContaining("a final reason must");
+    assertThatThrownBy(() -> Settlement.ofStatuses(contract.name()).finalReasons(reasons))
+        .hasMessageContaining("a final reason must");
   }
 
   @Test

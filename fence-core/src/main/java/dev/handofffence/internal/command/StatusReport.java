@@ -32,6 +32,7 @@ import dev.handofffence.internal.store.ScopeKey;
 import dev.handofffence.internal.store.ScopedSql;
 import dev.handofffence.internal.store.StoreCipher;
 import dev.handofffence.internal.store.WorkReader;
+import dev.handofffence.internal.validation.Arguments;
 import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.WorkFilter;
 import java.sql.Connection;
@@ -81,7 +82,7 @@ public final class StatusReport<P> {
     this.scopeKey = ScopeKey.of(scope);
     this.cipher = cipher;
     this.transactions = transactions;
-    this.finalReasons = Set.copyOf(finalReasons);
+    this.finalReasons = Arguments.finalReasons(finalReasons);
   }
 
   /** Returns the statuses that were not applied. */

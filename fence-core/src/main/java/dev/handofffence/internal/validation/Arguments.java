@@ -90,6 +90,19 @@ public final class Arguments {
     return value;
   }
 
+  /**
+   * Checks that each final reason is a code that an outcome can have. Normalizing them instead
+   * could make a reason equal to one that is not final.
+   */
+  public static Set<String> finalReasons(Set<String> codes) {
+    Set<String> copy = Set.copyOf(codes);
+    if (!copy.stream().allMatch(code -> code.matches("[A-Za-z0-9._:-]{1,200}"))) {
+      throw invalid(
+          "a final reason must have 1 to 200 of the characters A-Z a-z 0-9 . _ : -, because the code of a decline has _ in place of any other");
+    }
+    return copy;
+  }
+
   /** Checks a provider's operation ID. */
   public static String reference(String value) {
     if (length("reference", value, 1, 255).chars().anyMatch(Character::isISOControl)) {
