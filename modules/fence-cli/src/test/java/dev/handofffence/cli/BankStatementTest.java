@@ -310,6 +310,34 @@ class BankStatementTest {
     assertAgrees(csv.replace("43.10", "43.1\n"), mapping, "YES YES");
   }
 
+  /** Follows the guide's steps for a return. */
+  @ParameterizedTest
+  @ValueSource(strings = {"lost", "accepted", "T-1"})
+  void returnedPayment_isRecordedAndAcknowledged(String answer) throws IOException {
+    send("250 EUR " + answer);
+    String csv = "Text,Amount\n{B1},-250.00\nReturn {B1},250.00\n";
+    String mapping = "--column provider_key=Text --all-applied --currency EUR" + DEBITS;
+    assertThat(apply(csv, mapping).exit()).isEqualTo(ExitCode.PROBLEMS_FOUND);
+    String reference = queue.find(PAYOUT, "job1").orElseThrow().reference().orElseThrow();
+    assertThat(shell.fence("work", "show", "job1").out()).contains(reference);
+
+    succeeds("work correct job1 --reversed AC04 --reference " + reference);
+    assertThat(effects()).isEqualTo(answer.equals("lost") ? "UNKNOWN" : "NO");
+    if (answer.equals("lost")) {
+      succeeds("work resolve job1 --rejected AC04");
+    }
+    succeeds("conflicts acknowledge job1");
+    apply(csv, mapping);
+
+    assertThat(effects()).isEqualTo("NO");
+    assertThat(shell.fence("conflicts", "list").out()).isEmpty();
+  }
+
+  private void succeeds(String command) {
+    Shell.Result result = shell.fence((command + " --reason returned --yes").split(" "));
+    assertThat(result.exit()).as("%s", result).isZero();
+  }
+
   @Test
   void rowWithTheKeysOfTwoJobs_isRefused() throws IOException {
     send("1 EUR lost", "1 EUR lost");
