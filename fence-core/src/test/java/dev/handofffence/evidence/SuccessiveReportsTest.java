@@ -78,7 +78,7 @@ class SuccessiveReportsTest {
 
     shop.webhook(shop.bank.first(ORDER));
 
-    assertThat(shop.status(ORDER, "reference")).isEqualTo(shop.bank.first(ORDER).reference);
+    assertThat(shop.work(ORDER).reference()).contains(shop.bank.first(ORDER).reference);
     shop.reconcile(false); // another account's statement, which opens no conflict for a listed job
     assertThat(apply("paid").agrees()).isTrue();
     assertThat(shop.conflicts(ORDER)).isEmpty();

@@ -41,6 +41,8 @@ public record StoredFact(FactKind kind, @Nullable String code) {
   private static final Map<Note.Kind, String> NOTE_CODES =
       Map.of(
           Note.Kind.ONLY_STATUSES, "by_status_report",
+          Note.Kind.WITHOUT_ID, "report_has_no_id",
+          Note.Kind.EXACT_AMOUNT, "report_has_the_amount",
           Note.Kind.LISTED_TWICE, "report_lists_it_twice",
           Note.Kind.OTHER_AMOUNT, "report_has_another_amount",
           Note.Kind.OTHER_AMOUNT_RETURNED, "report_returns_another_amount");
@@ -63,6 +65,7 @@ public record StoredFact(FactKind kind, @Nullable String code) {
             case REJECTED -> FactKind.rejected;
             case REVERSED -> FactKind.reversed;
           };
+      case Fact.Doubt _ -> FactKind.rejected;
       case Fact.NegativeLookup lookup ->
           switch (lookup.conclusion()) {
             case RULED_OUT, RELEASED -> FactKind.ruled_out;
@@ -93,10 +96,14 @@ public record StoredFact(FactKind kind, @Nullable String code) {
               ? new Fact.Acknowledgment(stamp, reference)
               : new Fact.Outcome(stamp, Status.ACCEPTED, reference, code, result, isRepeat);
       case applied -> new Fact.Outcome(stamp, Status.APPLIED, reference, code, result, isRepeat);
-      case rejected ->
-          reference == null && !isOfAttempt
-              ? new Fact.NegativeLookup(stamp, Conclusion.REJECTED, code)
-              : new Fact.Outcome(stamp, Status.REJECTED, reference, code, result, isRepeat);
+      case rejected -> {
+        if (reference == null && !isOfAttempt) {
+          yield new Fact.NegativeLookup(stamp, Conclusion.REJECTED, code);
+        }
+        yield reference != null && stamp.source() == Source.SETTLEMENT && Fact.Doubt.CODE.equals(code)
+            ? new Fact.Doubt(stamp, reference)
+            : new Fact.Outcome(stamp, Status.REJECTED, reference, code, result, isRepeat);
+      }
       case reversed -> new Fact.Outcome(stamp, Status.REVERSED, reference, code, result, false);
       case ruled_out ->
           RELEASED.equals(code)

@@ -150,7 +150,7 @@ final class LateNames {
     return only(
         facts,
         each ->
-            each instanceof Fact.Outcome
+            each.status() != null
                 && operation != null
                 && operation.equals(each.reference()));
   }

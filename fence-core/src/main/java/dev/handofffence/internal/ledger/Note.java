@@ -1,10 +1,12 @@
 package dev.handofffence.internal.ledger;
 
+import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records that something was checked or asked. The {@link Ledger} leaves notes out, so they never
- * change the effect.
+ * Records that something was checked or asked. The {@link Ledger} leaves notes out, except that two
+ * kinds tell one of its steps how to read a report's line.
  *
  * @param amount the stored form of the amount that a settlement report has booked, if it is noted
  */
@@ -40,6 +42,10 @@ public record Note(
      * event, so an operator must check it.
      */
     QUESTION,
+    /** A report has no ID of the operation, whose reference is just the job's provider key. */
+    WITHOUT_ID,
+    /** A settlement report lists an operation that was in doubt with exactly the job's amount. */
+    EXACT_AMOUNT,
     /** A settlement report lists the operation's success more than once. */
     LISTED_TWICE,
     /** A settlement report lists the operation with another amount than the job's. */
@@ -50,6 +56,11 @@ public record Note(
     /** Returns this note of a settlement report. */
     public Note about(@Nullable String reference) {
       return new Note(Stamp.by(Source.SETTLEMENT), this, reference, null);
+    }
+
+    /** Whether one of the facts is this note about an operation. */
+    public boolean isAmong(List<Fact> facts, @Nullable String reference) {
+      return Lists.any(facts, each -> matches(each) && Objects.equals(reference, each.reference()));
     }
 
     /** Whether a fact is a note of this kind. */

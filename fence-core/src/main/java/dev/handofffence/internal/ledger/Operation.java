@@ -35,6 +35,11 @@ public record Operation(
     return only(rejections, reports::contains);
   }
 
+  /** Whether nothing but its amount speaks against the operation. */
+  public boolean isOnlyDoubted() {
+    return !rejections.isEmpty() && !any(rejections, each -> !(each instanceof Fact.Doubt));
+  }
+
   /** Whether the operation has failed without ever being paid. */
   boolean wasDeclined() {
     return any(reports, Fact::isRejection) && !any(reports, Fact::isSuccess);

@@ -26,7 +26,14 @@ record Duplicates(Ledger ledger) {
   /** Returns how many effects were reported or are under way, including disputed ones. */
   int effects() {
     return count(
-        only(operations(), each -> ledger.operations().hasSuccess(each) || isKnownToBeOpen(each)));
+        only(operations(), each -> mayBeAPayment(each) || isKnownToBeOpen(each)));
+  }
+
+  /** A line that may be a fee is no second payment, unless an operator has confirmed it. */
+  private boolean mayBeAPayment(Operation operation) {
+    return operation.isOnlyDoubted()
+        ? isPaid(operation)
+        : ledger.operations().hasSuccess(operation);
   }
 
   /**

@@ -4,6 +4,7 @@ import dev.handofffence.Amount;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.internal.ledger.Fact;
 import dev.handofffence.internal.ledger.Lists;
+import dev.handofffence.internal.ledger.Note;
 import dev.handofffence.operator.SettlementLine;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param lines the lines without their copies and fees, with the amounts that are compared
  * @param fees the smaller lines beside the job's payment, which say nothing about its effect
  * @param expected the job's amount, if it has one
- * @param facts the outcomes that the job takes, followed by the notes of the mismatches
+ * @param facts the outcomes that the job takes, followed by the notes about them
  * @param isListedTwice whether one operation has several applied lines
  * @param exceedsLimit whether the job has too many operations to take all lines
  * @param differing the lines with another amount than the job's
@@ -53,10 +54,14 @@ public record JobLines(
     boolean isListedTwice = false;
     Set<String> applied = new HashSet<>();
     List<SettlementLine> differing = new ArrayList<>();
+    boolean hasSeveral = !canRepeat && withoutReturned(lines).size() > 1;
     for (SettlementLine line : lines) {
-      if (isApplied(line) && !applied.add(line.reference()) && !canRepeat) {
+      if (hasSeveral && isApplied(line) && !applied.add(line.reference())) {
         isListedTwice = true;
         notes.add(Mismatch.LISTED_TWICE.about(line.reference()));
+      }
+      if (endsADoubt(line, job, expected)) {
+        notes.add(Note.Kind.EXACT_AMOUNT.about(line.reference()));
       }
       if (expected != null && movesMoney(line) && differs(line.amount(), expected)) {
         differing.add(line);
@@ -65,6 +70,7 @@ public record JobLines(
         }
       }
     }
+    notes.addAll(LinesWithoutId.notes(job, lines));
     List<SettlementLine> undecided =
         lines.stream()
             .filter(line ->
@@ -78,8 +84,8 @@ public record JobLines(
             .sorted(Comparator.comparing(line -> mayBeAFee(line, job, expected)))
             .flatMap(line ->
                 mayBeAFee(line, job, expected)
-                    ? LineFacts.disputed(line, "may_be_a_fee").stream()
-                    : LinesWithoutId.isAmbiguous(line, job)
+                    ? LineFacts.doubtful(line).stream()
+                    : LinesWithoutId.isAmbiguous(line, job, lines)
                         ? LineFacts.disputed(line, "may_be_the_returned_payment").stream()
                         : Stream.of(
                             undecided.contains(line) ? returnNote(line) : LineFacts.of(line)))
@@ -91,6 +97,41 @@ public record JobLines(
     }
     return new JobLines(
         lines, fees, expected, facts, isListedTwice, exceedsLimit, differing, undecided);
+  }
+
+  /**
+   * Returns the applied lines, without each one that has come back whole before the next. A month's
+   * statement can show a payment, its return and the retry, in this or the reverse order.
+   */
+  private static List<SettlementLine> withoutReturned(List<SettlementLine> lines) {
+    List<SettlementLine> paid = new ArrayList<>();
+    boolean isReturned = false;
+    for (SettlementLine line : lines) {
+      if (isApplied(line)) {
+        if (isReturned) {
+          paid.removeLast();
+        }
+        paid.add(line);
+        isReturned = false;
+      } else if (line.isOpposite() && !paid.isEmpty()) {
+        isReturned |= line.amount().filter(back -> isExact(paid.getLast(), back)).isPresent();
+      }
+    }
+    return paid;
+  }
+
+  /**
+   * Whether a line has the job's amount for an operation that an earlier report has left in doubt.
+   * If money has come back, the doubtful line may be the fee for that, and this one the old payment.
+   */
+  private static boolean endsADoubt(SettlementLine line, Job job, @Nullable Amount expected) {
+    List<Fact> stored = job.facts.outcomes();
+    return expected != null
+        && isApplied(line)
+        && isExact(line, expected)
+        && Lists.any(stored, it -> it instanceof Fact.Doubt(_, String id) && id.equals(line.reference()))
+        && !Note.Kind.EXACT_AMOUNT.isAmong(stored, line.reference())
+        && !Lists.any(stored, LineFacts::isReturn);
   }
 
   /**

@@ -1,6 +1,7 @@
 package dev.handofffence.internal.lifecycle;
 
 import dev.handofffence.internal.ledger.Fact;
+import dev.handofffence.internal.ledger.Note;
 import dev.handofffence.operator.SettlementLine;
 import java.util.List;
 import java.util.Optional;
@@ -22,11 +23,21 @@ final class LineFacts {
         code == null ? taken : failed, Fact.Source.SETTLEMENT, line.reference(), code, null);
   }
 
+  /** Returns a success that is disputed until a line has the job's amount. */
+  static List<Fact> doubtful(SettlementLine line) {
+    return List.of(new Fact.Doubt(Fact.Stamp.by(Fact.Source.SETTLEMENT), line.reference()), of(line));
+  }
+
   /** Returns a disputed success, which keeps a job from sending, and asks an operator. */
   static List<Fact> disputed(SettlementLine line, String code) {
     return List.of(
         of(SettlementLine.rejected(code, line.reference())),
         of(SettlementLine.applied(line.reference())));
+  }
+
+  /** Whether a fact says that money has come back. */
+  static boolean isReturn(Fact fact) {
+    return fact.is(Fact.Status.REVERSED) || Note.Kind.OTHER_AMOUNT_RETURNED.matches(fact);
   }
 
   /** Returns a value that is equal for two lines with the same status. */

@@ -5,7 +5,6 @@ import dev.handofffence.internal.ledger.Lists;
 import dev.handofffence.internal.ledger.Note;
 import dev.handofffence.operator.WorkConflict;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -35,9 +34,7 @@ enum Mismatch {
 
   /** Whether an earlier report, or one of the given notes, has noted this about an operation. */
   boolean isNoted(@Nullable String reference, Job job, List<Fact> notes) {
-    return Lists.any(
-        Lists.concat(job.facts.outcomes(), notes),
-        each -> note.matches(each) && Objects.equals(reference, each.reference()));
+    return note.isAmong(Lists.concat(job.facts.outcomes(), notes), reference);
   }
 
   /** Returns the mismatch that a fact notes, if it does. */

@@ -326,7 +326,8 @@ class BankStatementTest {
     if (answer.equals("lost")) {
       succeeds("work resolve job1 --rejected AC04");
     }
-    succeeds("conflicts acknowledge job1");
+    String conflict = shell.fence("conflicts", "list").out().lines().toList().getLast();
+    succeeds("conflicts acknowledge " + conflict.split(" ", -1)[0]);
     apply(csv, mapping);
 
     assertThat(effects()).isEqualTo("NO");
