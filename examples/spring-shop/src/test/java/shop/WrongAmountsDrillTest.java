@@ -140,7 +140,7 @@ class WrongAmountsDrillTest {
                   .forEach(wrongOrders::add);
               worker.enqueued(RENEW).forEach(run -> wrongRuns.add(run.key()));
             },
-            "Leave out those that are already canceled or replaced",
+            "Leave out those that are already canceled",
             () -> wrongOrders.removeIf(order -> order.canceled),
             "in your application",
             () -> {

@@ -15,6 +15,7 @@ final class CorrectedAmounts {
     return Lists.only(
         facts,
         each ->
-            !(each instanceof Fact.Doubt && Note.Kind.EXACT_AMOUNT.isAmong(notes, each.reference())));
+            !(each instanceof Fact.Doubt
+                && Note.Kind.EXACT_AMOUNT.isAmong(notes, each.reference())));
   }
 }

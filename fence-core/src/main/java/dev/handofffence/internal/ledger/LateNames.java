@@ -149,10 +149,7 @@ final class LateNames {
   private List<Fact> about(@Nullable String operation) {
     return only(
         facts,
-        each ->
-            each.status() != null
-                && operation != null
-                && operation.equals(each.reference()));
+        each -> each.status() != null && operation != null && operation.equals(each.reference()));
   }
 
   /**

@@ -46,6 +46,8 @@ public record Note(
     WITHOUT_ID,
     /** A settlement report lists an operation that was in doubt with exactly the job's amount. */
     EXACT_AMOUNT,
+    /** The job has had its effect, and so has a job that it replaces. */
+    SECOND_IN_CHAIN,
     /** A settlement report lists the operation's success more than once. */
     LISTED_TWICE,
     /** A settlement report lists the operation with another amount than the job's. */

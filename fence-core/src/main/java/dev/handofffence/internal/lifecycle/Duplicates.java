@@ -25,8 +25,7 @@ record Duplicates(Ledger ledger) {
 
   /** Returns how many effects were reported or are under way, including disputed ones. */
   int effects() {
-    return count(
-        only(operations(), each -> mayBeAPayment(each) || isKnownToBeOpen(each)));
+    return count(only(operations(), each -> mayBeAPayment(each) || isKnownToBeOpen(each)));
   }
 
   /** A line that may be a fee is no second payment, unless an operator has confirmed it. */

@@ -122,14 +122,16 @@ public record JobLines(
 
   /**
    * Whether a line has the job's amount for an operation that an earlier report has left in doubt.
-   * If money has come back, the doubtful line may be the fee for that, and this one the old payment.
+   * If money has come back, the doubtful line may be the fee for that, and this one the old
+   * payment.
    */
   private static boolean endsADoubt(SettlementLine line, Job job, @Nullable Amount expected) {
     List<Fact> stored = job.facts.outcomes();
     return expected != null
         && isApplied(line)
         && isExact(line, expected)
-        && Lists.any(stored, it -> it instanceof Fact.Doubt(_, String id) && id.equals(line.reference()))
+        && Lists.any(
+            stored, it -> it instanceof Fact.Doubt(_, String id) && id.equals(line.reference()))
         && !Note.Kind.EXACT_AMOUNT.isAmong(stored, line.reference())
         && !Lists.any(stored, LineFacts::isReturn);
   }

@@ -25,7 +25,8 @@ final class LineFacts {
 
   /** Returns a success that is disputed until a line has the job's amount. */
   static List<Fact> doubtful(SettlementLine line) {
-    return List.of(new Fact.Doubt(Fact.Stamp.by(Fact.Source.SETTLEMENT), line.reference()), of(line));
+    return List.of(
+        new Fact.Doubt(Fact.Stamp.by(Fact.Source.SETTLEMENT), line.reference()), of(line));
   }
 
   /** Returns a disputed success, which keeps a job from sending, and asks an operator. */

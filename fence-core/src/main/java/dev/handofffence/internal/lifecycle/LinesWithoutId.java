@@ -92,7 +92,8 @@ final class LinesWithoutId {
    */
   private static List<String> payments(Job job, List<String> known) {
     Ledger ledger = job.ledger();
-    List<String> returned = only(known, name -> any(ledger.reports().about(name), it -> it.is(Fact.Status.REVERSED)));
+    List<String> returned =
+        only(known, name -> any(ledger.reports().about(name), it -> it.is(Fact.Status.REVERSED)));
     if (!ledger.hasSuccess()) {
       return returned.isEmpty() ? ledger.openOperation().stream().toList() : List.of();
     }

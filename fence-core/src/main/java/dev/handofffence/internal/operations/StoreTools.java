@@ -4,6 +4,7 @@ import static dev.handofffence.generated.Tables.COUNT_JOBS;
 
 import dev.handofffence.Effect;
 import dev.handofffence.internal.operations.command.StoreConflictGroups;
+import dev.handofffence.internal.operations.query.ChainViewSql;
 import dev.handofffence.internal.operations.query.CountSql;
 import dev.handofffence.internal.operations.query.DescriptionSql;
 import dev.handofffence.internal.operations.query.HistoryExport;
@@ -23,6 +24,7 @@ import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkRevision;
 import dev.handofffence.operator.WorkView;
 import dev.handofffence.tools.AuditEntry;
+import dev.handofffence.tools.ChainView;
 import dev.handofffence.tools.ConflictGroups;
 import dev.handofffence.tools.NextStep;
 import dev.handofffence.tools.OperatorTools;
@@ -85,6 +87,11 @@ final class StoreTools implements OperatorTools {
                 Arguments.between("limit", limit, 1, OperatorContext.MAX_ROWS));
     return WorkViewSql.views(
         context, context.query(ScopedSql.USE_SCOPE, WorkDetailsSql.IN_ORDER, binds));
+  }
+
+  @Override
+  public Optional<ChainView> chain(WorkView job) {
+    return ChainViewSql.read(context, job);
   }
 
   @Override
@@ -153,7 +160,8 @@ final class StoreTools implements OperatorTools {
 
   @Override
   public Optional<String> lateCancellation(List<WorkRevision> canceled) {
-    Map<Effect, Long> effects = Search.countEffects(context, canceled);
+    Map<Effect, Long> effects =
+        Search.countEffects(context, ChainViewSql.withChains(context, canceled));
     String open =
         jobs(
             effects.get(Effect.UNKNOWN),

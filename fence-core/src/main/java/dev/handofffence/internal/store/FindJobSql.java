@@ -63,6 +63,10 @@ public final class FindJobSql {
                   .isNotNull())
           .as("has_pending_failover");
 
+  /** Whether the job has replaced another, or was replaced. */
+  public static final Field<Boolean> IS_IN_CHAIN =
+      field(WORK.REPLACES.isNotNull().or(WORK.REPLACED_BY.isNotNull())).as("is_in_chain");
+
   /**
    * Finds a job by its key, which is stored in {@code idempotency_key}. A subquery looks up the
    * job's ID, and the outer query reads the job with that ID. The outer query repeats the condition
@@ -79,6 +83,7 @@ public final class FindJobSql {
                   .and(WORK.IDEMPOTENCY_KEY.between(KEY, KEY))
                   .and(WORK_STATE.IDEMPOTENCY_KEY.between(KEY, KEY)),
               HAS_PENDING_FAILOVER,
+              IS_IN_CHAIN,
               WORK_STATE.AMBIGUOUS,
               WORK_STATE.IS_CURRENT,
               WORK_STATE.REVISION));
