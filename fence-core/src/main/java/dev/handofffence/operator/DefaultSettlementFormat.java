@@ -1,15 +1,15 @@
 package dev.handofffence.operator;
 
-import static dev.handofffence.internal.operations.statement.Mapping.defaultName;
-import static dev.handofffence.internal.operations.statement.Mapping.normalize;
+import static dev.handofffence.internal.statement.Mapping.defaultName;
+import static dev.handofffence.internal.statement.Mapping.normalize;
 import static dev.handofffence.internal.validation.Arguments.invalid;
 import static dev.handofffence.internal.validation.Arguments.once;
 
 import dev.handofffence.Amount;
-import dev.handofffence.internal.operations.statement.AmountNotation;
-import dev.handofffence.internal.operations.statement.Mapping;
-import dev.handofffence.internal.operations.statement.ReportLines;
-import dev.handofffence.internal.operations.statement.RowFilter;
+import dev.handofffence.internal.statement.AmountNotation;
+import dev.handofffence.internal.statement.Mapping;
+import dev.handofffence.internal.statement.ReportLines;
+import dev.handofffence.internal.statement.RowFilter;
 import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigDecimal;

@@ -1,4 +1,4 @@
-package dev.handofffence.internal.operations.statement;
+package dev.handofffence.internal.statement;
 
 import dev.handofffence.Amount;
 import dev.handofffence.operator.SettlementFormat.Column;

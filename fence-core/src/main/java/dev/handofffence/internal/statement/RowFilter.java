@@ -1,6 +1,6 @@
-package dev.handofffence.internal.operations.statement;
+package dev.handofffence.internal.statement;
 
-import static dev.handofffence.internal.operations.statement.Mapping.normalize;
+import static dev.handofffence.internal.statement.Mapping.normalize;
 
 import dev.handofffence.internal.validation.Arguments;
 import java.util.List;

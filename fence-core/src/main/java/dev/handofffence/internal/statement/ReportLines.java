@@ -1,13 +1,13 @@
-package dev.handofffence.internal.operations.statement;
+package dev.handofffence.internal.statement;
 
-import static dev.handofffence.internal.operations.statement.Mapping.defaultName;
-import static dev.handofffence.internal.operations.statement.Mapping.normalize;
+import static dev.handofffence.internal.statement.Mapping.defaultName;
+import static dev.handofffence.internal.statement.Mapping.normalize;
 import static java.util.stream.Collectors.joining;
 
 import dev.handofffence.Amount;
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
-import dev.handofffence.internal.operations.statement.Bookings.Booking;
+import dev.handofffence.internal.statement.Bookings.Booking;
 import dev.handofffence.internal.store.ProviderKey;
 import dev.handofffence.operator.SettlementFile;
 import dev.handofffence.operator.SettlementFormat.Column;

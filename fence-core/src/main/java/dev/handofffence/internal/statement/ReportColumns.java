@@ -1,7 +1,7 @@
-package dev.handofffence.internal.operations.statement;
+package dev.handofffence.internal.statement;
 
-import static dev.handofffence.internal.operations.statement.Mapping.defaultName;
-import static dev.handofffence.internal.operations.statement.Mapping.normalize;
+import static dev.handofffence.internal.statement.Mapping.defaultName;
+import static dev.handofffence.internal.statement.Mapping.normalize;
 import static dev.handofffence.internal.validation.Arguments.invalid;
 import static java.util.stream.Collectors.joining;
 

@@ -1,4 +1,4 @@
-package dev.handofffence.internal.operations.statement;
+package dev.handofffence.internal.statement;
 
 import static java.util.stream.Collectors.joining;
 

@@ -4,6 +4,6 @@
  * option.
  */
 @NullMarked
-package dev.handofffence.internal.operations.statement;
+package dev.handofffence.internal.statement;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,6 +1,6 @@
-package dev.handofffence.internal.operations.statement;
+package dev.handofffence.internal.statement;
 
-import static dev.handofffence.internal.operations.statement.Mapping.normalize;
+import static dev.handofffence.internal.statement.Mapping.normalize;
 import static java.util.stream.Collectors.counting;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.joining;
