@@ -251,8 +251,10 @@ public final class ReportLines implements SettlementFile {
     return row.cells().stream().filter(cell -> !cell.equals(read)).collect(joining("|"));
   }
 
-  private static Stream<UUID> keysIn(Row row) {
-    return row.cells().stream().flatMap(cell -> keysIn(cell).stream()).distinct();
+  private Stream<UUID> keysIn(Row row) {
+    return Stream.concat(row.cells().stream(), Stream.of(columns.keyText(row)))
+        .flatMap(text -> keysIn(text).stream())
+        .distinct();
   }
 
   private static List<UUID> keysIn(String cell) {
@@ -346,7 +348,11 @@ public final class ReportLines implements SettlementFile {
     } else if (columns.has(Column.AMOUNT)) {
       throw row.refusal(
           "it is %s, but has no amount. If debits and credits have their own columns, name the other with column(OPPOSITE_AMOUNT, ..)%s"
-              .formatted(defaultName(status), IF_NOT_OURS));
+              .formatted(
+                  defaultName(status),
+                  keysIn(row).findAny().isEmpty()
+                      ? IF_NOT_OURS
+                      : ". If it continues the row above it, name each of its cells with column(PROVIDER_KEY, ..), and state continuationRows()"));
     } else if (status == Status.REVERSED
         && !mapping.trustsStatuses()
         && columns.hasOtherColumns(row)) {

@@ -207,7 +207,11 @@ class BankStatementTest {
     String mapping = "--column provider_key=Text.0 --all-applied --currency EUR" + DEBITS;
 
     assertKeyNotRead(apply(csv, mapping));
-    assertAgrees(csv, mapping + "--column provider_key=Text.1", "YES UNKNOWN");
+    String both = mapping + "--column provider_key=Text.1";
+    assertThat(apply(csv.replace("-250.00", ""), both).err())
+        .contains("has no amount")
+        .doesNotContain("--ignore");
+    assertAgrees(csv, both, "YES UNKNOWN");
   }
 
   @ParameterizedTest
@@ -327,7 +331,7 @@ class BankStatementTest {
       succeeds("work resolve job1 --rejected AC04");
     }
     String conflict = shell.fence("conflicts", "list").out().lines().toList().getLast();
-    succeeds("conflicts acknowledge " + conflict.split(" ", -1)[0]);
+    succeeds("conflicts acknowledge " + conflict.substring(conflict.lastIndexOf(' ') + 1));
     apply(csv, mapping);
 
     assertThat(effects()).isEqualTo("NO");
