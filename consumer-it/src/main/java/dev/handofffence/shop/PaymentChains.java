@@ -1,5 +1,8 @@
 package dev.handofffence.shop;
 
+import dev.handofffence.WorkContract;
+import dev.handofffence.ReplaceResult;
+import dev.handofffence.ProviderSafety;
 import static dev.handofffence.shop.db.Tables.PAYMENT;
 
 import dev.handofffence.Effect;
@@ -11,16 +14,27 @@ import java.util.List;
 import org.jooq.DSLContext;
 
 /**
- * Charges a declined card once more, and records each job of an order in a row of its own. See
+ * Debits the bank account after a declined card, and records each job of an order in a row of its own. See
  * docs/guides/time.md.
  */
 record PaymentChains(WorkQueue queue) {
 
-  void onCompletion(DSLContext tx, Work<Charge, String> job) {
-    if (job.effect() == Effect.NO && job.chainPosition() < 2) {
-      var again = ChargeCard.CONTRACT.request(job.key(), job.payload()).delay(Duration.ofDays(1));
-      queue.scope(job.scope()).in(tx).replace(ChargeCard.CONTRACT, again);
+  static final WorkContract<Charge, String> CARD = ChargeCard.CONTRACT;
+  static final WorkContract<Charge, String> DEBIT =
+      WorkContract.of("debit", Charge.class, String.class, ProviderSafety.MANUAL_RESOLUTION);
+
+  void onCardCompletion(DSLContext tx, Work<Charge, String> job) {
+    if (job.effect() == Effect.NO && job.code().orElse("").equals("card_declined")) {
+      var debit = DEBIT.request(job.key(), job.payload()).delay(Duration.ofDays(1));
+      ReplaceResult result = queue.scope(job.scope()).in(tx).replace(CARD, debit);
+      if (result.status() == ReplaceResult.Status.NOT_FOUND) {
+        throw new IllegalStateException("This is not a job of the contract CARD");
+      }
     }
+    recordPayment(tx, job);
+  }
+
+  void recordPayment(DSLContext tx, Work<Charge, String> job) {
     tx.insertInto(PAYMENT).set(payment(job)).onDuplicateKeyUpdate().setAllToExcluded().execute();
   }
 

@@ -1,5 +1,6 @@
 package dev.handofffence.shop;
 
+import dev.handofffence.WorkContract;
 import static dev.handofffence.Outcome.applied;
 import static dev.handofffence.Outcome.rejected;
 import static dev.handofffence.shop.db.Tables.PAYMENT;
@@ -25,6 +26,7 @@ class PaymentChainsTest {
   private final WorkOperator operator = WorkOperator.of(shop.dataSource);
   private final UUID order = shop.orders.create(1, 900);
   private final List<UUID> charges = new CopyOnWriteArrayList<>();
+  private volatile boolean isAuthorized = true;
 
   @Test
   void declinedCard_isChargedOnce() {
@@ -47,6 +49,17 @@ class PaymentChainsTest {
   }
 
   @Test
+  void deniedJob_isNotReplaced() {
+    isAuthorized = false;
+    run(/* declines= */ false);
+    isAuthorized = true;
+    runTomorrow(/* declines= */ false);
+
+    assertThat(charges).isEmpty();
+    assertThat(recorded()).containsExactly("NO");
+  }
+
+  @Test
   void canceledOrder_isNotChargedAgain() {
     run(/* declines= */ true);
 
@@ -60,19 +73,24 @@ class PaymentChainsTest {
   private void runTomorrow(boolean declines) {
     operator
         .list(WorkFilter.all(), 10)
-        .forEach(job -> shop.queue.reschedule(ChargeCard.CONTRACT, job.key(), Instant.EPOCH));
+        .forEach(job -> shop.queue.reschedule(PaymentChains.DEBIT, job.key(), Instant.EPOCH));
     run(declines);
   }
 
   private void run(boolean declines) {
-    shop.runOnce(
-        WorkDefinition.of(ChargeCard.CONTRACT)
-            .alwaysAuthorized()
-            .send(job ->
-                !declines && charges.add(job.providerKey())
-                    ? applied("ch_1", "ch_1")
-                    : rejected("card_declined"))
-            .onCompletion(new PaymentChains(shop.queue)::onCompletion));
+    var chains = new PaymentChains(shop.queue);
+    shop.runOnce(definition(PaymentChains.CARD, declines).onCompletion(chains::onCardCompletion));
+    shop.runOnce(definition(PaymentChains.DEBIT, declines).onCompletion(chains::recordPayment));
+  }
+
+  private WorkDefinition<Charge, String> definition(
+      WorkContract<Charge, String> contract, boolean declines) {
+    return WorkDefinition.of(contract)
+        .authorize((tx, job) -> isAuthorized)
+        .send(job ->
+            !declines && charges.add(job.providerKey())
+                ? applied("ch_1", "ch_1")
+                : rejected("card_declined"));
   }
 
   private List<String> recorded() {
