@@ -1,12 +1,12 @@
 package dev.handofffence.shop;
 
-import dev.handofffence.WorkContract;
-import dev.handofffence.ReplaceResult;
-import dev.handofffence.ProviderSafety;
 import static dev.handofffence.shop.db.Tables.PAYMENT;
 
 import dev.handofffence.Effect;
+import dev.handofffence.ProviderSafety;
+import dev.handofffence.ReplaceResult;
 import dev.handofffence.Work;
+import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.shop.db.tables.records.PaymentRecord;
 import java.time.Duration;
@@ -14,8 +14,8 @@ import java.util.List;
 import org.jooq.DSLContext;
 
 /**
- * Debits the bank account after a declined card, and records each job of an order in a row of its own. See
- * docs/guides/time.md.
+ * Debits the bank account after a declined card, and records each job of an order in a row of its
+ * own. See docs/guides/time.md.
  */
 record PaymentChains(WorkQueue queue) {
 

@@ -1,11 +1,11 @@
 package dev.handofffence.shop;
 
-import dev.handofffence.WorkContract;
 import static dev.handofffence.Outcome.applied;
 import static dev.handofffence.Outcome.rejected;
 import static dev.handofffence.shop.db.Tables.PAYMENT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.WorkFilter;
