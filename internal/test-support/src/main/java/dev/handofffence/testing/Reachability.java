@@ -159,6 +159,7 @@ public final class Reachability {
   private boolean isCreatedByFramework(JavaClass type) {
     return type.isAnnotatedWith("org.springframework.boot.autoconfigure.AutoConfiguration")
         || propertyTypes.contains(type)
+        || isListedCommand(type)
         || type.getAllRawInterfaces().stream()
             .anyMatch(parent -> SPRING_FACTORIES.contains(parent.getSimpleName()))
         || type.getFieldsWithTypeOfSelf().stream()
@@ -166,6 +167,15 @@ public final class Reachability {
         || type.getAnnotationsWithParameterTypeOfSelf().stream()
             .anyMatch(annotation ->
                 REGISTRATION_ANNOTATIONS.contains(annotation.getRawType().getSimpleName()));
+  }
+
+  /** Whether another class names a command, to add it to picocli's tree at run time. */
+  private boolean isListedCommand(JavaClass type) {
+    return type.isAnnotatedWith("picocli.CommandLine$Command")
+        && module.stream()
+            .filter(other -> !other.equals(type))
+            .flatMap(other -> other.getReferencedClassObjects().stream())
+            .anyMatch(reference -> reference.getValue().equals(type));
   }
 
   private static boolean isAnnotated(JavaMember member, Set<String> simpleNames) {
