@@ -43,8 +43,8 @@ public interface SettlementResult {
 
   /**
    * {@return the jobs with an unknown effect and no line, whose key stands in the report anyway} It
-   * is cut, split or in {@linkplain SettlementLine#otherText another place}, so the job may have
-   * paid. A job whose whole key is that of an ignored line is left out. No conflict is stored.
+   * is cut, split, or in the {@linkplain SettlementLine#otherText text} of an ignored row or of
+   * another column, so the job may have paid. No conflict is stored.
    */
   List<Job> keyNotRead();
 

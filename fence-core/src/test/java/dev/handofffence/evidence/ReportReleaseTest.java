@@ -518,6 +518,16 @@ class ReportReleaseTest {
   }
 
   @Test
+  void reportWhoseKeysAreTooShortToNotice_releasesNothing() throws IOException {
+    loseAPayout();
+    String csv = "provider_key\n" + shop.work("lost").providerKey().toString().substring(0, 10);
+    Stream<SettlementLine> lines =
+        SettlementFormat.csv().read(new ByteArrayInputStream(csv.getBytes(UTF_8))).lines();
+
+    assertRefused(apply(lines.toArray(SettlementLine[]::new)), Problem.CONTRACT_NOT_IN_REPORT);
+  }
+
+  @Test
   void emptyReport_releasesNothing() {
     loseAPayout();
 

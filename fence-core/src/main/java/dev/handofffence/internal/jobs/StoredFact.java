@@ -27,6 +27,9 @@ public record StoredFact(FactKind kind, @Nullable String code) {
   /** The code of an idempotent attempt that has succeeded after it had made several requests. */
   public static final String APPLIED_AFTER_REPEAT = "applied_after_repeat";
 
+  /** The code of the note that a settlement report brings money back. */
+  public static final String RETURNED_AMOUNT = "report_returns_another_amount";
+
   private static final String RELEASED = "released";
   private static final String SECOND_IN_CHAIN = "second_in_chain";
 
@@ -46,7 +49,7 @@ public record StoredFact(FactKind kind, @Nullable String code) {
           Note.Kind.EXACT_AMOUNT, "report_has_the_amount",
           Note.Kind.LISTED_TWICE, "report_lists_it_twice",
           Note.Kind.OTHER_AMOUNT, "report_has_another_amount",
-          Note.Kind.OTHER_AMOUNT_RETURNED, "report_returns_another_amount");
+          Note.Kind.OTHER_AMOUNT_RETURNED, RETURNED_AMOUNT);
 
   /** Returns how a fact is stored. */
   public static StoredFact of(Fact fact) {

@@ -31,18 +31,16 @@ public final class IgnoredLines {
    */
   public boolean name(Job job, UUID providerKey) {
     return has(ids, providerKey.toString())
-        || hasOnlyInText(providerKey)
+        || hasInText(providerKey)
         || job.storedFacts()
             .map(Fact::reference)
             .filter(Objects::nonNull)
             .anyMatch(reference -> has(ids, reference));
   }
 
-  /** Whether a text has a part of a key that is not that of an ignored line. */
-  public boolean hasOnlyInText(UUID providerKey) {
-    return hasParts()
-        && !has(ids, providerKey.toString())
-        && KeyParts.of(providerKey).anyMatch(part -> has(parts, part));
+  /** Whether a text has a key, or a part of it. */
+  public boolean hasInText(UUID providerKey) {
+    return hasParts() && KeyParts.of(providerKey).anyMatch(part -> has(parts, part));
   }
 
   public boolean hasParts() {

@@ -145,6 +145,6 @@ final class Bookings {
         Mapping.defaultName(column) + " must be " + notation.description + ", in " + currency;
     return Optional.of(
         row.checked(rule, () -> notation.parse(cell, currency))
-            .orElseThrow(() -> row.refusal(rule + ReportLines.IF_NOT_OURS)));
+            .orElseThrow(() -> row.refusal(rule + row.ifNotOurs())));
   }
 }

@@ -32,8 +32,6 @@ import org.jspecify.annotations.Nullable;
 /** Converts the rows of a provider's export to settlement lines. */
 public final class ReportLines implements SettlementFile {
 
-  static final String IF_NOT_OURS = ". If no job makes such rows, leave them out with ignore(..)";
-
   /** A file with more unmapped statuses has probably been given the wrong column. */
   private static final int MAX_UNMAPPED = 20;
 
@@ -164,10 +162,10 @@ public final class ReportLines implements SettlementFile {
         && row.endsFile()) {
       throw row.refusal(
           "the file ends in the middle of it, so its download may be incomplete. If it is a footer, leave it out with ignore(..)");
-    } else if (!ignoredFor.isEmpty() || !columns.isSelected(row) || awaitsId(row, status)) {
-      return ignore(row, keysIn(row));
-    } else if (isNotOurs(row, value)) {
-      return ignore(row, Stream.empty()); // the result must show a key in another column
+    } else if (!ignoredFor.isEmpty() || !columns.isSelected(row) || isNotOurs(row, value)) {
+      return ignore(row, /* isExpected= */ false);
+    } else if (awaitsId(row, status)) {
+      return ignore(row, /* isExpected= */ true);
     } else if (columns.isOnlyText(row)
         && (columns.has(Column.AMOUNT) || columns.hasOtherColumns(header))) {
       throw row.refusal(
@@ -212,10 +210,11 @@ public final class ReportLines implements SettlementFile {
   }
 
   /**
-   * Counts a row, and returns a line for its reference, for each of the given keys, and for its
-   * text.
+   * Counts a row, and returns a line for its reference, for each key in it, and for its text.
+   *
+   * @param isExpected whether a job's whole key in it is no discrepancy
    */
-  private List<SettlementLine> ignore(Row row, Stream<UUID> keys) {
+  private List<SettlementLine> ignore(Row row, boolean isExpected) {
     ignored++;
     addToIgnoredSums(row);
     List<SettlementLine> lines = new ArrayList<>(2);
@@ -225,9 +224,12 @@ public final class ReportLines implements SettlementFile {
         && reference.chars().noneMatch(Character::isISOControl)) {
       lines.add(SettlementLine.ignored(reference));
     }
-    keys.map(key -> SettlementLine.ignored(key.toString()).providerKey(key)).forEach(lines::add);
+    List<UUID> keys = keysIn(row).toList();
+    keys.stream()
+        .map(key -> SettlementLine.ignored(key.toString()).providerKey(key))
+        .forEach(lines::add);
     SettlementLine text = SettlementLine.ignored("row " + row.number()).otherText(textOf(row, ""));
-    if (!text.keyParts().isEmpty()) {
+    if (!text.keyParts().isEmpty() && (keys.isEmpty() || !isExpected)) {
       lines.add(text);
     }
     return lines;
@@ -281,9 +283,7 @@ public final class ReportLines implements SettlementFile {
           ("it must have %d fields, but has %d. A separator in a text may have moved its cells."
                   + " If all rows have more fields than the header, give each column by its number%s")
               .formatted(
-                  named + (beyond == excess ? 0 : excess),
-                  row.cells().size(),
-                  keysIn(row).findAny().isEmpty() ? IF_NOT_OURS : ""));
+                  named + (beyond == excess ? 0 : excess), row.cells().size(), row.ifNotOurs()));
     }
     narrowest = Math.min(narrowest, row.cells().size());
     columns.requireDeclarations(row);
@@ -318,7 +318,7 @@ public final class ReportLines implements SettlementFile {
     SettlementLine keyed =
         key.isPresent()
             ? plain.providerKey(key.get())
-            : row.checked("it has over 100 keys" + IF_NOT_OURS, () -> plain.providerKeyIn(text));
+            : row.checked("it has over 100 keys", () -> plain.providerKeyIn(text));
     String lineId = id(row, Column.LINE_ID);
     SettlementLine named =
         lineId.isEmpty()
@@ -351,7 +351,7 @@ public final class ReportLines implements SettlementFile {
               .formatted(
                   defaultName(status),
                   keysIn(row).findAny().isEmpty()
-                      ? IF_NOT_OURS
+                      ? row.ifNotOurs()
                       : ". If it continues the row above it, name each of its cells with column(PROVIDER_KEY, ..), and state continuationRows()"));
     } else if (status == Status.REVERSED
         && !mapping.trustsStatuses()
@@ -376,11 +376,11 @@ public final class ReportLines implements SettlementFile {
     if (ROUNDED_NUMBER.matcher(id).matches()) {
       throw row.refusal(
           "a spreadsheet has rounded or formatted the %s as a number. Use the provider's file as it was downloaded%s"
-              .formatted(defaultName(column), IF_NOT_OURS));
+              .formatted(defaultName(column), row.ifNotOurs()));
     } else if (DAMAGED.matcher(id).matches()) {
       throw row.refusal(
           "the %s is damaged by a quote, a formula or an invisible character. Use the provider's file as it was downloaded%s"
-              .formatted(defaultName(column), IF_NOT_OURS));
+              .formatted(defaultName(column), row.ifNotOurs()));
     }
     return id;
   }

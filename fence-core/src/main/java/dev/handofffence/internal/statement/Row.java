@@ -2,6 +2,7 @@ package dev.handofffence.internal.statement;
 
 import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
+import dev.handofffence.internal.store.ProviderKey;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -36,6 +37,13 @@ record Row(long number, List<String> cells, boolean endsFile) {
       width--;
     }
     return width;
+  }
+
+  /** Returns the advice to ignore such rows, unless this one has a key and so may be a payment. */
+  String ifNotOurs() {
+    return ProviderKey.findIn(String.join(" ", cells)).isEmpty()
+        ? ". If no job makes such rows, leave them out with ignore(..)"
+        : "";
   }
 
   FenceException refusal(String rule) {

@@ -38,8 +38,12 @@ record SettlementOutput(SettlementResult result, SettlementFile file, boolean is
     if (!result.keyNotRead().isEmpty()) {
       out.printf(
           Locale.ROOT,
-          "Key not read: %,d. These jobs may have paid: their key is cut, split, or in a column that is not mapped as provider_key.%n",
+          "Key not read: %,d. These jobs may have paid: their key is cut, split, in an ignored row, or in a column that is not mapped as provider_key.%n",
           result.keyNotRead().size());
+    }
+    if (result.lines() == 0 && file.ignored() > 0) {
+      out.println(
+          "Every row was ignored. If the report has payments of your jobs, check that it shows their whole keys, and that you have mapped that column.");
     }
     totals().print(out, false);
     ignoredTotals().print(out, false);

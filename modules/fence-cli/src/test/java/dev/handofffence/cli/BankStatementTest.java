@@ -232,12 +232,16 @@ class BankStatementTest {
   }
 
   @Test
-  void keyInARowThatTheMappingIgnores_isNoDiscrepancy() throws IOException {
-    send("250 EUR lost");
-    assertAgrees(
-        "Amount,Type,Text\n-250.00,Hold,Payout {B1}\n",
-        "--column provider_key=Text --ignore Type=Hold --all-applied --currency EUR" + DEBITS,
-        "UNKNOWN");
+  void keyInAnIgnoredRow_isReported_unlessItIsPendingWithoutAnId() throws IOException {
+    send("250 EUR lost", "80 EUR lost");
+    String csv = "Reference,Status,Text\n,pending,Payout {B1}\n";
+    String mapping = "--column provider_key=Text ";
+
+    assertKeyNotRead(apply(csv, mapping + "--ignore Status=pending"));
+    assertThat(assertAgrees(csv, mapping, "UNKNOWN UNKNOWN")).contains("Every row was ignored");
+    assertThat(apply(csv.replace(",pending", "1E+15,pending"), mapping).err())
+        .contains("rounded")
+        .doesNotContain("--ignore");
   }
 
   @Test
@@ -322,6 +326,7 @@ class BankStatementTest {
     String csv = "Text,Amount\n{B1},-250.00\nReturn {B1},250.00\n";
     String mapping = "--column provider_key=Text --all-applied --currency EUR" + DEBITS;
     assertThat(apply(csv, mapping).exit()).isEqualTo(ExitCode.PROBLEMS_FOUND);
+    assertThat(shell.fence("conflicts", "list").out()).containsPattern("CAME_BACK +EUR 250.00");
     String reference = queue.find(PAYOUT, "job1").orElseThrow().reference().orElseThrow();
     assertThat(shell.fence("work", "show", "job1").out()).contains(reference);
 
@@ -362,7 +367,7 @@ class BankStatementTest {
 
     assertThat(shell.fence("conflicts", "list", "--reference", "T-1").out())
         .containsPattern("AMOUNT_DIFFERS .* EUR -19.49 +EUR 19.99")
-        .doesNotContain("BIG");
+        .doesNotContain("BIG", "CAME_BACK");
     assertThat(shell.fence("conflicts", "list", "--reference", "BIG").out())
         .contains("EUR -5000.00")
         .hasLineCount(2);

@@ -93,8 +93,9 @@ record OpenConflict(
 
   Html amounts() {
     return Html.of(
-        "{}{}",
+        "{}{}{}",
         amount().map(Amount::toString),
+        source instanceof WorkConflict conflict && conflict.isReturn() ? " came back" : "",
         expected
             .filter(_ -> reported.isPresent())
             .map(own -> Html.of("<span class=\"why\">The job has {}</span>", own.toString())));

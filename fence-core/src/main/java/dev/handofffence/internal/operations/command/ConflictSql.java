@@ -16,6 +16,7 @@ import static org.jooq.impl.DSL.select;
 import static org.jooq.impl.DSL.with;
 
 import dev.handofffence.internal.command.CommandSql;
+import dev.handofffence.internal.jobs.StoredFact;
 import dev.handofffence.internal.operations.query.OperatorContext;
 import dev.handofffence.internal.operations.query.WorkViewSql;
 import dev.handofffence.internal.operations.view.Views;
@@ -60,6 +61,8 @@ final class ConflictSql {
   static final List<Field<?>> ORDER =
       List.of(
           OPEN_CONFLICT.OPENED_AT, OPEN_CONFLICT.JOB_ID, OPEN_CONFLICT.ENTRY, OPEN_CONFLICT.KIND);
+
+  private static final Field<String> OUTCOME_CODE = OUTCOME.CODE.as("outcome_code");
 
   /** One page of the open conflicts of all scopes. */
   private static final Table<?> PAGE =
@@ -141,7 +144,7 @@ final class ConflictSql {
             .offset(inline(0)) // keeps the planner from joining whole tables
             .asTable("job");
     Table<?> outcome =
-        select(OUTCOME.SOURCE, OUTCOME.REFERENCE, OUTCOME.RESULT, OUTCOME.AMOUNT)
+        select(OUTCOME.SOURCE, OUTCOME.REFERENCE, OUTCOME.RESULT, OUTCOME.AMOUNT, OUTCOME_CODE)
             .from(OUTCOME)
             .where(isJob(OUTCOME, scopeKey, workId))
             .and(OUTCOME.ENTRY.eq(entry))
@@ -187,6 +190,8 @@ final class ConflictSql {
         row.get(OUTCOME.SOURCE),
         Optional.ofNullable(row.get(OUTCOME.REFERENCE)),
         Optional.ofNullable(row.get(OUTCOME.RESULT)).map(bytes -> cipher.display(place, bytes)),
-        ReportedAmount.open(cipher, Place.ofLabel(place.scopeKey(), job.workId()), amount));
+        ReportedAmount.open(cipher, Place.ofLabel(place.scopeKey(), job.workId()), amount),
+        kind == WorkConflict.Kind.AMOUNT_DIFFERS
+            && StoredFact.RETURNED_AMOUNT.equals(row.get(OUTCOME_CODE)));
   }
 }
