@@ -7,6 +7,7 @@ select
   reported.reference,
   reported.result,
   reported.amount,
+  reported.outcome_code,
   job.work_id,
   job.provider_key,
   job.scope_id,
@@ -249,7 +250,12 @@ from
     offset 0 rows
   ) as job,
   lateral (
-    select durable.outcome.source, durable.outcome.reference, durable.outcome.result, durable.outcome.amount
+    select
+      durable.outcome.source,
+      durable.outcome.reference,
+      durable.outcome.result,
+      durable.outcome.amount,
+      durable.outcome.code as outcome_code
     from durable.outcome
     where (
       durable.outcome.scope_key = newest.scope_key

@@ -45,7 +45,7 @@ final class KeysAsNames {
     return name != null && fact instanceof Fact.Outcome ? fact.about(name) : fact;
   }
 
-  /** An operation that was rejected or is in doubt may be something else than the payment. */
+  /** An operation that was rejected or has a doubt may be something else than the payment. */
   private Optional<String> laterName(List<Fact> keyed) {
     if (keyed.isEmpty() || any(keyed, each -> each.is(Status.REJECTED) || each.isOfAttempt())) {
       return Optional.empty();

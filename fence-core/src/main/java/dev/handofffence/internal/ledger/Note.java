@@ -44,7 +44,7 @@ public record Note(
     QUESTION,
     /** A report has no ID of the operation, whose reference is just the job's provider key. */
     WITHOUT_ID,
-    /** A settlement report lists an operation that was in doubt with exactly the job's amount. */
+    /** A settlement report lists an operation that has a doubt with exactly the job's amount. */
     EXACT_AMOUNT,
     /** The job has had its effect, and so has a job that it replaces. */
     SECOND_IN_CHAIN,

@@ -121,7 +121,7 @@ public record JobLines(
   }
 
   /**
-   * Whether a line has the job's amount for an operation that an earlier report has left in doubt.
+   * Whether a line has the job's amount for an operation that an earlier report has doubted.
    * If money has come back, the doubtful line may be the fee for that, and this one the old
    * payment.
    */

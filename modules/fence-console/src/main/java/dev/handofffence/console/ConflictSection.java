@@ -68,9 +68,8 @@ final class ConflictSection implements Submission {
   }
 
   private Optional<Html> amounts(WorkConflict conflict) {
-    return conflict
-        .reportedAmount()
-        .filter(_ -> context.readsPayloads())
+    return Optional.of(conflict)
+        .filter(it -> it.isReturn() || (it.reportedAmount().isPresent() && context.readsPayloads()))
         .map(_ -> OpenConflict.ofJobs(context, List.of(conflict)).getFirst().amounts())
         .map(both -> Layout.detail("Amount in the report", both));
   }

@@ -93,9 +93,10 @@ record OpenConflict(
 
   Html amounts() {
     return Html.of(
-        "{}{}{}",
-        amount().map(Amount::toString),
-        source instanceof WorkConflict conflict && conflict.isReturn() ? " came back" : "",
+        "{}{}",
+        source instanceof WorkConflict conflict && conflict.isReturn()
+            ? Optional.of(amount().map(Amount::toString).orElse("Money") + " came back")
+            : amount().map(Amount::toString),
         expected
             .filter(_ -> reported.isPresent())
             .map(own -> Html.of("<span class=\"why\">The job has {}</span>", own.toString())));
