@@ -121,9 +121,8 @@ public record JobLines(
   }
 
   /**
-   * Whether a line has the job's amount for an operation that an earlier report has doubted.
-   * If money has come back, the doubtful line may be the fee for that, and this one the old
-   * payment.
+   * Whether a line has the job's amount for an operation that an earlier report has doubted. If
+   * money has come back, the doubtful line may be the fee for that, and this one the old payment.
    */
   private static boolean endsADoubt(SettlementLine line, Job job, @Nullable Amount expected) {
     List<Fact> stored = job.facts.outcomes();
