@@ -104,6 +104,7 @@ where (
   durable.all_schedules.scope_key = :scope_key
   and durable.all_schedules.scope_id = :scope_id
   and durable.all_schedules.name = :name
+  and durable.all_schedules.name >= ''
 );
 
 -- ScheduleSearchSql.PAGE

@@ -50,7 +50,8 @@ final class ScheduleSearchSql {
               .from(ALL_SCHEDULES)
               .where(ALL_SCHEDULES.SCOPE_KEY.eq(SCOPE_KEY))
               .and(ALL_SCHEDULES.SCOPE_ID.eq(SCOPE_ID))
-              .and(ALL_SCHEDULES.NAME.eq(NAME)));
+              .and(ALL_SCHEDULES.NAME.eq(NAME))
+              .and(ALL_SCHEDULES.NAME.ge(inline("")))); // for schedule_current_name_key
 
   private ScheduleSearchSql() {}
 
