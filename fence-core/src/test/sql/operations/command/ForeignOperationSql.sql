@@ -13,7 +13,7 @@ where (
       as uuid[]
     )
   )
-  and ((durable.unmatched_outcome.acknowledged_at is null) is true)
+  and (case when durable.unmatched_outcome.acknowledged_at is null then true else false end)
 )
 returning durable.unmatched_outcome.id;
 

@@ -61,7 +61,7 @@ where (
   durable.work.scope_key = :scope_key
   and durable.work.work_id > cast(:work_id as uuid)
   and durable.work.effect = cast('unknown' as durable.effect)
-  and ((durable.work.payload is not null) is true)
+  and (case when durable.work.payload is not null then true else false end)
 )
 order by durable.work.work_id
 fetch next :limit rows only;

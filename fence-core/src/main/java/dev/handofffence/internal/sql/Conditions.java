@@ -21,6 +21,14 @@ public final class Conditions {
   }
 
   /**
+   * Like {@link #isTrue}, for a condition that is never null, such as {@code IS NULL}. PostgreSQL
+   * 19 would drop the {@code IS TRUE} of such a condition, and then use it to choose an index.
+   */
+  public static Condition holds(Condition condition) {
+    return DSL.condition("case when {0} then true else false end", condition);
+  }
+
+  /**
    * Whether a query finds a row. Unlike {@code EXISTS}, this scalar subquery is never planned as a
    * join that scans its table.
    */

@@ -3,7 +3,7 @@ package dev.handofffence.internal.operations.command;
 import static dev.handofffence.generated.Tables.OPEN_FOREIGN_OPERATION;
 import static dev.handofffence.generated.Tables.UNMATCHED_OUTCOME;
 import static dev.handofffence.internal.jobs.MatchSql.ALL_SCOPES;
-import static dev.handofffence.internal.sql.Conditions.isTrue;
+import static dev.handofffence.internal.sql.Conditions.holds;
 import static dev.handofffence.internal.store.ScopedSql.SCOPE_KEY;
 import static org.jooq.impl.DSL.any;
 import static org.jooq.impl.DSL.inline;
@@ -77,7 +77,7 @@ final class ForeignOperationSql {
               .set(UNMATCHED_OUTCOME.REASON, CommandSql.REASON)
               .where(UNMATCHED_OUTCOME.SCOPE_KEY.eq(SCOPE_KEY))
               .and(UNMATCHED_OUTCOME.ID.eq(any(OUTCOME_IDS)))
-              .and(isTrue(UNMATCHED_OUTCOME.ACKNOWLEDGED_AT.isNull()))
+              .and(holds(UNMATCHED_OUTCOME.ACKNOWLEDGED_AT.isNull()))
               .returningResult(UNMATCHED_OUTCOME.ID));
 
   private ForeignOperationSql() {}

@@ -7,7 +7,7 @@ import static dev.handofffence.generated.Tables.FAILOVER_ANSWER;
 import static dev.handofffence.generated.Tables.UNFINISHED_WORK;
 import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.internal.command.CommandSql.jobPage;
-import static dev.handofffence.internal.sql.Conditions.isTrue;
+import static dev.handofffence.internal.sql.Conditions.holds;
 import static dev.handofffence.internal.store.ScopedSql.BATCH_SCOPE_KEYS;
 import static dev.handofffence.internal.store.ScopedSql.NOW;
 import static dev.handofffence.internal.store.ScopedSql.ROW_COUNT;
@@ -109,7 +109,7 @@ public final class FailoverSql {
    * has all failed and canceled jobs, instead of {@code work_unknown_effect_idx}.
    */
   static final Statement FINISHED_AND_AMBIGUOUS =
-      jobPage(WORK, WORK.EFFECT.eq(inline(Effect.unknown)).and(isTrue(WORK.PAYLOAD.isNotNull())));
+      jobPage(WORK, WORK.EFFECT.eq(inline(Effect.unknown)).and(holds(WORK.PAYLOAD.isNotNull())));
 
   private FailoverSql() {}
 }
