@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import dev.handofffence.Evidence;
 import dev.handofffence.Limit;
+import dev.handofffence.LookupDelay;
 import dev.handofffence.Outcome;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.Schedule;
 import dev.handofffence.WorkContract;
+import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExit;
 import dev.handofffence.WorkState;
 import dev.handofffence.operator.AuditInfo;
@@ -29,6 +32,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -104,6 +108,7 @@ class AppliedOnceTest {
 
     verifyProviderForms();
     verifyScheduleForms();
+    verifyFileForm();
 
     console.registerWorker("shop", Duration.ZERO);
     UUID worker =
@@ -148,6 +153,40 @@ class AppliedOnceTest {
     console.runDue(ship, Outcome.pending("sh_1", Duration.ofDays(3)));
     console.sql("INSERT INTO durable.reconciler VALUES ('ship', '5 minutes')");
     return job;
+  }
+
+  /** Between the clicks, the member goes into another file, which the old form must leave alone. */
+  private void verifyFileForm() {
+    var salary =
+        WorkContract.of("salary", String.class, Void.class, ProviderSafety.RECONCILE_BEFORE_RETRY)
+            .sendTimeLimit(Duration.ofMinutes(5));
+    List<String> files = new CopyOnWriteArrayList<>();
+    Runnable loseFile =
+        () -> {
+          console.sql(
+              "UPDATE durable.dispatch SET due_at = now() WHERE work_id IN (SELECT work_id FROM durable.work WHERE contract_name = 'salary')");
+          Worker.builder(console.queue())
+              .register(
+                  WorkDefinition.of(salary)
+                      .alwaysAuthorized()
+                      .sendBatch(
+                          2,
+                          Duration.ZERO,
+                          (id, _) -> {
+                            files.add(id);
+                            return _ -> WorkExit.ambiguous("timeout");
+                          })
+                      .reconcile(LookupDelay.unbounded(), (_, _) -> Evidence.notFound()))
+              .runOnce(1, Duration.ofMinutes(5));
+        };
+    console.queue().enqueueAndCommit(salary.request("anna", ""));
+    loseFile.run();
+    verify(
+        FilePage.class,
+        console.open("/files/" + files.getFirst()).press("The file never arrived"),
+        "1 member was ruled out.",
+        loseFile);
+    assertThat(operator.files().find(files.get(1)).orElseThrow().isPossiblyLost()).isTrue();
   }
 
   private void verifyProviderForms() {
