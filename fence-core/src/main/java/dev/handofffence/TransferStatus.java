@@ -2,7 +2,6 @@ package dev.handofffence;
 
 import com.google.errorprone.annotations.CheckReturnValue;
 import dev.handofffence.internal.store.BankStatus.Accepted;
-import dev.handofffence.internal.store.BankStatus.Booked;
 import dev.handofffence.internal.store.BankStatus.Rejected;
 import dev.handofffence.internal.store.BankStatus.Transfer;
 import dev.handofffence.internal.validation.Arguments;
@@ -61,24 +60,6 @@ public sealed interface TransferStatus permits DefaultTransferStatus {
     String checked = Outcome.rejected(code).rejectionCode().orElseThrow();
     return new DefaultTransferStatus(
         new Rejected(Objects.requireNonNull(fileId, "fileId"), checked));
-  }
-
-  /**
-   * Says that the bank has debited one sum for a file. If that is the sum of all members, they are
-   * all paid. If it is the sum of those that the bank has not declined, these are. Any other sum is
-   * not applied, and leaves the members whose decline is still waiting to an operator.
-   *
-   * @param fileId the ID that {@code sendBatch} has issued
-   * @param reference the bank's ID of the booking, 1 to 255 characters
-   * @param sum the debit, whose sign is ignored. The contract must declare its {@linkplain
-   *     WorkContract#amount amount}.
-   * @return the status
-   * @throws FenceException {@link Problem#INVALID_REQUEST} if the reference is invalid
-   */
-  static TransferStatus fileBooked(String fileId, String reference, Amount sum) {
-    Objects.requireNonNull(fileId, "fileId");
-    Objects.requireNonNull(sum, "sum");
-    return new DefaultTransferStatus(new Booked(fileId, Arguments.reference(reference), sum));
   }
 
   /**

@@ -48,8 +48,8 @@ class FilePayouts {
   static final WorkContract<String, Void> REPORT =
       WorkContract.of("read-statuses", String.class, Void.class, IDEMPOTENT);
 
-  // The payee's account is wrong, closed or blocked.
-  static final Set<String> FINAL_REASONS = Set.of("AC01", "AC04", "AC06");
+  // The payee's account is wrong or closed.
+  static final Set<String> FINAL_REASONS = Set.of("AC01", "AC04");
 
   private static final Logger LOG = LoggerFactory.getLogger(FilePayouts.class);
 

@@ -1,7 +1,6 @@
 package dev.handofffence.batch;
 
 import static dev.handofffence.TransferStatus.fileAccepted;
-import static dev.handofffence.TransferStatus.fileBooked;
 import static dev.handofffence.TransferStatus.fileRejected;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,14 +9,18 @@ import dev.handofffence.Effect;
 import dev.handofffence.Outcome;
 import dev.handofffence.TransferStatus;
 import dev.handofffence.fixture.Background;
+import dev.handofffence.operator.FailoverAdmin;
 import dev.handofffence.operator.Settlement;
+import dev.handofffence.operator.WorkFilter;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what a bank's statuses settle. */
@@ -211,44 +214,100 @@ class FileStatusTest extends FileFixture {
     assertThat(files).containsExactly(file);
   }
 
-  @Test
-  void bookedSum_paysTheMembersThatWereNotDeclined() {
-    String file = send(4, ACCEPTS);
-    TransferStatus booking = fileBooked(file, "sum", euros(20));
+  /** Each word is one report, of payments (p) and returns. Only r is final and whole. */
+  @ParameterizedTest
+  @CsvSource({
+    "p r, NO, false", "r p, NO, false", "pr, NO, false", "rp, NO, false", "r rp, NO, false",
+    "r p r p, NO, false", "p n, YES, true", "n p, YES, true", "np, YES, true", "p h, YES, true",
+    "h p, YES, true", "pP r, YES, true", "r pP, YES, true", "w r, YES, true", "r w, YES, true"
+  })
+  void returnUnderItsOwnReference_hasOneResultInAnyOrder(
+      String reports, Effect expected, boolean hasConflict) {
+    send(1, ACCEPTS);
+    Map<Character, TransferStatus> statuses =
+        Map.of(
+            'p', paid(1, "payment"),
+            'P', paid(1, "second"),
+            'w', paid(1, "payment").amount(euros(19)),
+            'r', returned(1, "AC04", "return"),
+            'n', returned(1, "AM05", "return"),
+            'h', returned(1, "AC04", "return").amount(euros(5)));
 
-    assertThat(report(booking)).containsExactly(booking);
-    assertJobs(PENDING, PENDING, PENDING, PENDING);
+    for (String each : reports.split(" ", -1)) {
+      report(each.chars().mapToObj(it -> statuses.get((char) it)).toArray(TransferStatus[]::new));
+    }
 
-    assertThat(report(booking, declined(1, "AC04", "a"), declined(2, "AM04", "b"))).isEmpty();
-    assertJobs(DECLINED, PENDING, PAID, PAID);
-
-    report(returned(3, "AC04", "r"));
-    passDays(5);
-    assertThat(report(booking)).isEmpty();
-    assertJobs(DECLINED, DECLINED, RETURNED, PAID);
+    assertThat(job(1).effect()).isEqualTo(expected);
+    assertThat(!store.operator().conflicts().isEmpty()).isEqualTo(hasConflict);
   }
 
   @Test
-  void sumOfAllMembers_showsThatTheDeclinesWereThoseOfACopy() {
-    String file = send(2, ACCEPTS);
+  void earlyReturn_reversesAPaymentFromAnySource_butNotThatOfARetry() {
+    send(2, ACCEPTS);
+    report(returned(1, "AC04", "r1"), returned(2, "AC04", "r2"));
+    assertJobs(PENDING, PENDING);
 
-    report(
-        declined(1, "AM05", "copy"),
-        fileRejected(file, "DU01"),
-        fileBooked(file, "sum", euros(20)));
+    queue.reportOutcome(contract, job(1).providerKey(), "a", Outcome.applied(null));
+    passDays(5);
+    assertJobs(DECLINED, DECLINED);
+    assertThat(job(1).code()).contains("AC04");
 
-    assertJobs(PAID, PAID);
+    retry();
+    upload(ACCEPTS);
+    report(paid(1, "a2"), paid(2, "b2"), returned(1, "AC04", "r1"), returned(2, "AC04", "r2"));
+    assertThat(Stream.of(1, 2).map(key -> job(key).effect())).containsOnly(Effect.YES);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void afterAFailover_aDeclineNeedsOnlyItsTimeoutAndTheRelease(boolean isFound) {
+    send(2, ACCEPTS);
+    found = isFound ? Outcome.rejected("AM04", "a") : found;
+    store.rotateEpoch();
+    store.review();
+    store
+        .queue()
+        .reportStatuses(contract, Set.of(), List.of(declined(1, "AM04", "a"), paid(2, "b")));
+    FailoverAdmin failovers = store.operator().failovers();
+    WorkFilter all = WorkFilter.all().contract(contract.name());
+
+    passDays(4);
+    assertThat(failovers.release(all, AUDIT).changed()).isZero();
+    passDays(1);
+    assertThat(job(1).effect()).isEqualTo(Effect.UNKNOWN);
+    passDays(0); // A release needs the lookup that follows at once.
+    assertThat(failovers.release(all, AUDIT).changed()).isEqualTo(1);
+
+    runDue(ACCEPTS);
+    assertJobs(DECLINED, PAID);
+    assertThat(files).hasSize(1);
   }
 
   @Test
-  void sumThatMayIncludeADeclinedMember_keepsItFromEnding() {
-    String file = send(3, ACCEPTS);
+  void memberOfALostFile_thatIsReportedAsPaid_isNotReleased() {
+    queue.enqueueAllAndCommit(List.of(contract.request("1", 1), contract.request("2", 2)));
+    store.rotateEpoch();
+    store.review();
 
-    report(
-        declined(1, "AM05", "copy"), declined(2, "AM04", "b"), fileBooked(file, "sum", euros(20)));
+    store.queue().reportStatuses(contract, Set.of(), List.of(paid(1, "lost_file_1")));
+    store.operator().failovers().release(WorkFilter.all().contract(contract.name()), AUDIT);
+    upload(ACCEPTS);
+
+    assertJobs(PAID, PENDING);
+    assertThat(fileSizes).containsExactly(1);
+  }
+
+  @Test
+  void rejectedFileAfterALostResponse_endsOnceItHasATimeout() {
+    String file = send(1, TIMES_OUT);
+    report(fileRejected(file, "FF01"));
+    assertThat(store.operator().files().find(file).orElseThrow().nextStep())
+        .contains("report the file as accepted");
+
+    report(fileAccepted(file, FIVE_DAYS));
     passDays(5);
 
-    assertJobs(SUSPENDED, SUSPENDED, SUSPENDED);
+    assertJobs(DECLINED);
   }
 
   @Test

@@ -26,7 +26,7 @@ class ColumnStatisticsTest {
     assertThat(sampled.split(" ", -1))
         .isSubsetOf(
             """
-            id work_id last_work_id lease_owner awaited_worker
+            id work_id last_work_id lease_owner awaited_worker file_id replaces replaced_by
             kind source event exception_class payload_format result_format
             expression zone catch_up overlap next_label last_label error warning
             idempotency_key command_id code name new_name actor login

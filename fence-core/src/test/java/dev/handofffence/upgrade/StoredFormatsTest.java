@@ -126,6 +126,7 @@ class StoredFormatsTest {
         Payroll payroll = new Payroll(shop);
         shop.operator.failovers().confirmNoDataLoss(1, Shop.AUDIT);
         letDaysPass(store, payroll);
+        letDaysPass(store, payroll); // The file's timeout is five days.
 
         // The bank's books have that payment, so the lookup disputes the decline.
         assertThat(payroll.job("accepted").state()).isEqualTo(WorkState.SUSPENDED);

@@ -14,7 +14,6 @@ import dev.handofffence.internal.jobs.JobKey;
 import dev.handofffence.internal.jobs.Jobs;
 import dev.handofffence.internal.lifecycle.Cause;
 import dev.handofffence.internal.lifecycle.Change;
-import dev.handofffence.internal.lifecycle.FileBooking;
 import dev.handofffence.internal.lifecycle.Job;
 import dev.handofffence.internal.lifecycle.Member;
 import dev.handofffence.internal.lifecycle.OperationLimit;
@@ -52,8 +51,7 @@ import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies a bank's statuses with the runtime role, 500 jobs at a time (protocol section 5). The
- * transfers come first, because a file's booked sum can leave out those that were declined. An
+ * Applies a bank's statuses with the runtime role, 500 jobs at a time (protocol section 5). An
  * instance applies one report.
  */
 public final class StatusReport<P> {
@@ -97,7 +95,6 @@ public final class StatusReport<P> {
       }
     }
     applyTransfers(transfers);
-    files.sort(Comparator.comparing(BankStatus.Booked.class::isInstance));
     files.forEach(this::applyFile);
     return statuses.stream().filter(each -> unapplied.contains(BankStatus.of(each))).toList();
   }
@@ -161,7 +158,6 @@ public final class StatusReport<P> {
         switch (status) {
           case BankStatus.Accepted it -> member -> member.accepted(it.timeout());
           case BankStatus.Rejected it -> member -> member.rejected(it.code());
-          case BankStatus.Booked it -> booking(it, file);
         };
     change(
         file.members(),
@@ -177,22 +173,6 @@ public final class StatusReport<P> {
         .map(row -> FileSql.file(id, row))
         .filter(file -> file.contract().equals(contract.name()))
         .findAny();
-  }
-
-  /** Compares a booked sum with all members, and returns what it means for each. */
-  private Function<Member, Cause> booking(BankStatus.Booked booked, FileSql.File file) {
-    FileBooking booking = new FileBooking(booked.reference(), booked.sum(), file.members().size());
-    change(
-        file.members(),
-        /* readsAmounts= */ true,
-        (job, amount) -> {
-          Member.of(job, file.id()).ifPresent(member -> booking.add(member, amount));
-          return Optional.empty();
-        });
-    if (!booking.fits()) {
-      unapplied.add(booked);
-    }
-    return booking.causes();
   }
 
   /** Locks the jobs in the order of their IDs, and applies the cause that each gets. */

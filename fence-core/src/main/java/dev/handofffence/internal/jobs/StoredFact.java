@@ -42,6 +42,7 @@ public record StoredFact(FactKind kind, @Nullable String code) {
   private static final Map<Note.Kind, String> NOTE_CODES =
       Map.of(
           Note.Kind.ONLY_STATUSES, "by_status_report",
+          Note.Kind.EARLY_RETURN, "return_precedes_payment",
           Note.Kind.WITHOUT_ID, "report_has_no_id",
           Note.Kind.EXACT_AMOUNT, "report_has_the_amount",
           Note.Kind.LISTED_TWICE, "report_lists_it_twice",

@@ -5,8 +5,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records that something was checked or asked. The {@link Ledger} leaves notes out, except that two
- * kinds tell one of its steps how to read a report's line.
+ * Records that something was checked or asked. The {@link Ledger} leaves notes out, except that
+ * some kinds tell one of its steps how to read a report's line.
  *
  * @param amount the stored form of the amount that a settlement report has booked, if it is noted
  */
@@ -50,6 +50,8 @@ public record Note(
     SECOND_IN_CHAIN,
     /** A settlement report lists the operation's success more than once. */
     LISTED_TWICE,
+    /** A final return of the job's whole amount has arrived before any payment. */
+    EARLY_RETURN,
     /** A settlement report lists the operation with another amount than the job's. */
     OTHER_AMOUNT,
     /** A settlement report brings money back, which may not be the whole of a payment. */

@@ -1,7 +1,6 @@
 package dev.handofffence.internal.lifecycle;
 
 import static dev.handofffence.internal.ledger.Lists.any;
-import static dev.handofffence.internal.ledger.Lists.only;
 
 import dev.handofffence.Effect;
 import dev.handofffence.internal.ledger.Fact;
@@ -111,46 +110,7 @@ public final class Member {
    * cause exactly that, so no reason is final here.
    */
   public Cause rejected(String code) {
-    Fact decline = LineFacts.of(SettlementLine.rejected(code, wholeFile()));
+    Fact decline = LineFacts.of(SettlementLine.rejected(code, "whole_file_" + file));
     return new Cause.Statuses(isOpen() ? List.of(decline) : List.of(), null);
-  }
-
-  private String wholeFile() {
-    return "whole_file_" + file;
-  }
-
-  /** Whether the bank has declined this transfer itself, so that a booked sum may leave it out. */
-  boolean isDeclined() {
-    Fact report = report();
-    return !any(outcomes, Fact::isSuccess)
-        && ((report != null && report.isRejection())
-            || !only(
-                    outcomes,
-                    it -> it.is(Fact.Status.REJECTED) && !wholeFile().equals(it.reference()))
-                .isEmpty());
-  }
-
-  /** A booked sum includes this transfer, which is no second payment if the bank has listed it. */
-  Cause booked(String reference) {
-    Fact report = report();
-    if (any(outcomes, Fact::isSuccess) || (report != null && report.isSuccess())) {
-      return new Cause.Statuses(List.of(), null);
-    }
-    String operation =
-        ledger
-            .openOperation()
-            .filter(open -> any(outcomes, it -> open.equals(it.reference())))
-            .orElse(reference);
-    return new Cause.Statuses(List.of(LineFacts.of(SettlementLine.applied(operation))), null);
-  }
-
-  /**
-   * A booked sum may include this transfer. Its decline may then be that of a copy, and must not
-   * end the request at the timeout, so the booking stays open until somebody has examined it.
-   */
-  Cause mayBeBooked(String reference) {
-    boolean isInDoubt = isOpen() && any(outcomes, Fact::isRejection);
-    Fact open = LineFacts.of(SettlementLine.pending(reference));
-    return new Cause.Statuses(isInDoubt ? List.of(open) : List.of(), null);
   }
 }

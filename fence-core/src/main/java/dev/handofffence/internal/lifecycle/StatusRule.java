@@ -7,6 +7,7 @@ import dev.handofffence.Amount;
 import dev.handofffence.internal.ledger.Fact;
 import dev.handofffence.internal.ledger.Ledger;
 import dev.handofffence.internal.ledger.Lists;
+import dev.handofffence.internal.ledger.Note;
 import dev.handofffence.internal.ledger.Permit;
 import dev.handofffence.internal.store.FileId;
 import dev.handofffence.operator.SettlementLine;
@@ -61,6 +62,9 @@ public final class StatusRule {
     for (Status status : only(statuses, each -> isFinal(each.line, listed))) {
       returnOfPayment(status.line, listed).ifPresent(returns::add);
       attemptEndedBy(status)
+          // A return's payment may yet be reported, and must not look like that of a retry.
+          .filter(
+              _ -> !status.line.isReversed() || payments(listed).contains(status.line.reference()))
           .filter(attempt -> ledger.reports().of(attempt).isEmpty() || isOpen(attempt))
           .ifPresent(
               it -> ends.add(Fact.Acknowledgment.of(it.generation(), status.line.reference())));
@@ -137,24 +141,33 @@ public final class StatusRule {
                     it -> it instanceof Fact.NotSent unsent && unsent.wasStopped()));
   }
 
+  private List<String> payments(JobLines listed) {
+    return Stream.concat(ledger.reports().all().stream(), listed.facts().stream())
+        .filter(Fact::isSuccess)
+        .map(each -> Objects.requireNonNullElse(each.reference(), ""))
+        .distinct()
+        .toList();
+  }
+
   /**
    * Returns the reversal of the job's payment, if a return that has a reference of its own can only
-   * be about that one. It needs one request, one payment, and the job's whole amount.
+   * be about that one. It needs one request, one payment, and the job's whole amount. If the
+   * payment is not known yet, this returns a note, with which the ledger reverses it later.
    */
   private Optional<Fact> returnOfPayment(SettlementLine line, JobLines listed) {
-    List<String> payments =
-        Stream.concat(ledger.reports().all().stream(), listed.facts().stream())
-            .filter(Fact::isSuccess)
-            .map(each -> Objects.requireNonNullElse(each.reference(), ""))
-            .distinct()
-            .toList();
+    List<String> payments = payments(listed);
     boolean isWhole =
         listed.expected() != null && line.amount().isPresent() && listed.differing().isEmpty();
     if (!line.isReversed()
         || !isWhole
         || ledger.requests().all().size() != 1
-        || payments.size() != 1) {
+        || payments.size() > 1) {
       return Optional.empty();
+    } else if (payments.isEmpty()) {
+      Note.Kind early = Note.Kind.EARLY_RETURN;
+      return ledger.reports().isSending() || early.isAmong(job.facts.outcomes(), line.reference())
+          ? Optional.empty()
+          : Optional.of(early.about(line.reference()));
     }
     String payment = payments.getFirst();
     boolean isAsBooked =

@@ -26,9 +26,6 @@ public sealed interface BankStatus {
   /** The bank has refused the file or a copy. */
   record Rejected(String file, String code) implements OfFile {}
 
-  /** The bank has debited one sum for the file. */
-  record Booked(String file, String reference, Amount sum) implements OfFile {}
-
   static BankStatus of(TransferStatus status) {
     return (BankStatus) ((Supplier<?>) status).get();
   }

@@ -59,7 +59,7 @@ class AcceptanceStoriesTest {
         manual: attempt pending, webhook reversed a -> effect unknown
         manual: attempt pending, report accepted a, report rejected a -> effect unknown
         unkeyed: attempt pending, wait 4m, lookup rejected a -> effect unknown
-        [Lookup.isDeclinedAfterAcceptance] unkeyed: attempt pending, webhook rejected a, wait 5m, lookup not_found unbounded -> state failed, effect no, code rejected_a
+        [Lookup.declineAfterAcceptance] unkeyed: attempt pending, webhook rejected a, wait 5m, lookup not_found unbounded -> state failed, effect no, code rejected_a
         unkeyed: attempt retry_before_effect, wait 1m, attempt pending, wait 5m, lookup rejected a -> state failed, effect no
         unkeyed: attempt pending, report rejected a and accepted b, wait 5m, lookup rejected a -> effect unknown
         unkeyed: attempt pending, status rejected a final, retry, attempt pending, wait 1h, lookup rejected a -> effect unknown

@@ -4,7 +4,6 @@ import dev.handofffence.Amount;
 import dev.handofffence.Evidence;
 import dev.handofffence.Outcome;
 import dev.handofffence.TransferStatus;
-import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -18,7 +17,6 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -118,19 +116,7 @@ final class DefaultFakeBank implements FakeBank {
                         TransferStatus.of(transfer.key.toString(), outcome)
                             .amount(transfer.amount)
                             .inFile(transfer.fileId))));
-    if (!listsPayments) {
-      paid()
-          .collect(Collectors.groupingBy(Transfer::fileId, LinkedHashMap::new, Collectors.toList()))
-          .forEach((file, paid) ->
-              statuses.add(TransferStatus.fileBooked(file, "booking_" + file, sum(paid))));
-    }
     return List.copyOf(statuses);
-  }
-
-  private static Amount sum(List<Transfer> transfers) {
-    BigDecimal sum =
-        transfers.stream().map(it -> it.amount.value()).reduce(BigDecimal.ZERO, BigDecimal::add);
-    return Amount.of(sum, transfers.getFirst().amount.currency().getCurrencyCode());
   }
 
   @Override

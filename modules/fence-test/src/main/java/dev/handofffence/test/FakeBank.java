@@ -29,7 +29,7 @@ public sealed interface FakeBank permits DefaultFakeBank {
     return new DefaultFakeBank(/* listsPayments= */ true);
   }
 
-  /** {@return a new bank that lists only declines and returns, and books one sum for each file} */
+  /** {@return a new bank that lists only declines and returns, and no payments} */
   static FakeBank listingOnlyFailures() {
     return new DefaultFakeBank(/* listsPayments= */ false);
   }

@@ -8,11 +8,13 @@ import dev.handofffence.Effect;
 import dev.handofffence.LookupDelay;
 import dev.handofffence.Outcome;
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.TransferStatus;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
@@ -32,6 +34,9 @@ class FakeBankTest {
           .sendTimeLimit(Duration.ofMinutes(5))
           .amount(_ -> TEN);
 
+  /** Whether the payments are read from an itemized statement, because no status lists them. */
+  private boolean hasStatement;
+
   private static WorkDefinition<String, Void> payingAt(FakeBank bank, LookupDelay delay) {
     return WorkDefinition.of(PAYOUT)
         .alwaysAuthorized()
@@ -49,6 +54,7 @@ class FakeBankTest {
   @ValueSource(booleans = {true, false})
   void declinesAndReturns_needNobody(boolean listsAll, TestWorker worker, WorkQueue queue) {
     FakeBank bank = listsAll ? FakeBank.listingAll() : FakeBank.listingOnlyFailures();
+    hasStatement = !listsAll;
     List<UUID> keys = enqueue(4, queue, worker.register(payingAt(bank, LookupDelay.unbounded())));
     bank.decline(keys.get(0), "AC04");
     bank.decline(keys.get(1), "AM04");
@@ -68,6 +74,7 @@ class FakeBankTest {
   @ValueSource(booleans = {true, false})
   void copyThatIsRefusedFirst_neverGivesNo(boolean listsAll, TestWorker worker, WorkQueue queue) {
     FakeBank bank = listsAll ? FakeBank.listingAll() : FakeBank.listingOnlyFailures();
+    hasStatement = !listsAll;
     List<UUID> keys = enqueue(2, queue, worker.register(payingAt(bank, LookupDelay.unbounded())));
     bank.refuseACopyFirst("AM05");
     worker.runDue();
@@ -76,6 +83,34 @@ class FakeBankTest {
     assertThat(bank.statuses()).hasSize(2);
     assertThat(afterDays(1, bank, worker, queue)).containsOnly(Effect.YES);
     assertThat(bank.payments()).containsExactlyInAnyOrderElementsOf(keys);
+  }
+
+  /** The guide's declarations for a bank that books one sum, and never names a payment. */
+  @Test
+  void withoutAReconciler_aRefusedCopyNeverGivesNo(TestWorker worker, WorkQueue queue) {
+    FakeBank bank = FakeBank.listingOnlyFailures();
+    var manual =
+        WorkContract.of("manual", String.class, Void.class, ProviderSafety.MANUAL_RESOLUTION);
+    worker.register(
+        WorkDefinition.of(manual)
+            .alwaysAuthorized()
+            .sendBatch(
+                100,
+                Duration.ZERO,
+                (fileId, jobs) -> {
+                  bank.upload(fileId, jobs.stream().collect(toMap(Work::providerKey, _ -> TEN)));
+                  return _ -> Outcome.accepted(Duration.ofDays(5));
+                }));
+    bank.refuseACopyFirst("AM05");
+    worker.run(manual.request("0", ""));
+
+    for (int i = 0; i < 3; i++) {
+      worker.advance(Duration.ofDays(3));
+      assertThat(queue.reportStatuses(manual, Set.of("AC04"), bank.statuses())).isEmpty();
+    }
+
+    assertThat(worker.enqueued(manual)).extracting(Work::effect).containsExactly(Effect.UNKNOWN);
+    assertThat(bank.payments()).hasSize(1);
   }
 
   @Test
@@ -108,11 +143,17 @@ class FakeBankTest {
     return worker.enqueued(PAYOUT).stream().map(Work::providerKey).toList();
   }
 
-  private static List<Effect> afterDays(
-      int days, FakeBank bank, TestWorker worker, WorkQueue queue) {
+  private List<Effect> afterDays(int days, FakeBank bank, TestWorker worker, WorkQueue queue) {
     for (int day = 0; day < days; day++) {
       worker.advance(Duration.ofHours(25));
-      assertThat(queue.reportStatuses(PAYOUT, Set.of("AC04"), bank.statuses())).isEmpty();
+      List<TransferStatus> statuses = new ArrayList<>(bank.statuses());
+      if (hasStatement) {
+        bank.payments()
+            .forEach(key ->
+                statuses.add(
+                    TransferStatus.of(key.toString(), Outcome.applied(null, "entry_" + key))));
+      }
+      assertThat(queue.reportStatuses(PAYOUT, Set.of("AC04"), statuses)).isEmpty();
     }
     return worker.enqueued(PAYOUT).stream().map(Work::effect).toList();
   }

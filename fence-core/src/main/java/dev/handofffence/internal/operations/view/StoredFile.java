@@ -59,7 +59,7 @@ public record StoredFile(
     } else if (isPossiblyLost()) {
       return "Ask the provider whether it has this file. If so, its statuses settle the members. If it never arrived, rule the file out.";
     } else if (has(State.UNANSWERED) || has(State.WAITING)) {
-      return "The provider has this file. Wait for its statuses, and ask it about any member that then needs a decision.";
+      return "The provider has this file. Report its statuses. After a lost response, also report the file as accepted, or its declines have no timeout. Ask the provider about any member that then needs a decision.";
     }
     return "None. Every member of this file is settled.";
   }
