@@ -73,9 +73,9 @@ public sealed interface Settlement permits DefaultSettlement {
   }
 
   /**
-   * Declares the reasons for which a rejected or reversed line ends a job's only call at once, even
-   * if that call got no answer. They mean the same as for {@link WorkQueue#reportStatuses}, and do
-   * not apply to a job that an ignored line may be about.
+   * Declares the reasons for which a rejected line ends a job's only call at once, even if that
+   * call got no answer. They mean the same as for {@link WorkQueue#reportStatuses}, and do not
+   * apply to a job that an ignored line may be about.
    *
    * @param codes the codes that every copy of a request would get, such as that of a closed
    *     account. <b>With any other code, a job can end with {@code NO} and then be paid.</b>

@@ -62,9 +62,7 @@ public final class StatusRule {
     for (Status status : only(statuses, each -> isFinal(each.line, listed))) {
       returnOfPayment(status.line, listed).ifPresent(returns::add);
       attemptEndedBy(status)
-          // A return's payment may yet be reported, and must not look like that of a retry.
-          .filter(
-              _ -> !status.line.isReversed() || payments(listed).contains(status.line.reference()))
+          .filter(_ -> !mayPrecedeItsPayment(status.line, listed))
           .filter(attempt -> ledger.reports().of(attempt).isEmpty() || isOpen(attempt))
           .ifPresent(
               it -> ends.add(Fact.Acknowledgment.of(it.generation(), status.line.reference())));
@@ -76,6 +74,19 @@ public final class StatusRule {
     return line.rejectionCode().filter(finalReasons::contains).isPresent()
         && !listed.exceedsLimit()
         && !listed.undecided().contains(line);
+  }
+
+  /**
+   * Whether a line returns an operation that was never seen. It may have a reference of its own,
+   * and if it ended the attempt, its payment could later look like that of a retry.
+   */
+  private boolean mayPrecedeItsPayment(SettlementLine line, JobLines listed) {
+    return line.isReversed()
+        && !any(
+            Lists.concat(ledger.reports().all(), listed.facts()),
+            it ->
+                line.reference().equals(it.reference())
+                    && (it.isSuccess() || it.is(Fact.Status.ACCEPTED)));
   }
 
   private boolean isOpen(Permit attempt) {
@@ -141,21 +152,18 @@ public final class StatusRule {
                     it -> it instanceof Fact.NotSent unsent && unsent.wasStopped()));
   }
 
-  private List<String> payments(JobLines listed) {
-    return Stream.concat(ledger.reports().all().stream(), listed.facts().stream())
-        .filter(Fact::isSuccess)
-        .map(each -> Objects.requireNonNullElse(each.reference(), ""))
-        .distinct()
-        .toList();
-  }
-
   /**
    * Returns the reversal of the job's payment, if a return that has a reference of its own can only
    * be about that one. It needs one request, one payment, and the job's whole amount. If the
    * payment is not known yet, this returns a note, with which the ledger reverses it later.
    */
   private Optional<Fact> returnOfPayment(SettlementLine line, JobLines listed) {
-    List<String> payments = payments(listed);
+    List<String> payments =
+        Stream.concat(ledger.reports().all().stream(), listed.facts().stream())
+            .filter(Fact::isSuccess)
+            .map(each -> Objects.requireNonNullElse(each.reference(), ""))
+            .distinct()
+            .toList();
     boolean isWhole =
         listed.expected() != null && line.amount().isPresent() && listed.differing().isEmpty();
     if (!line.isReversed()
