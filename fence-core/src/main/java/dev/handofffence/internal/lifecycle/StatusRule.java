@@ -7,6 +7,7 @@ import dev.handofffence.Amount;
 import dev.handofffence.internal.ledger.Fact;
 import dev.handofffence.internal.ledger.Ledger;
 import dev.handofffence.internal.ledger.Lists;
+import dev.handofffence.internal.ledger.Note;
 import dev.handofffence.internal.ledger.Permit;
 import dev.handofffence.internal.store.FileId;
 import dev.handofffence.operator.SettlementLine;
@@ -61,6 +62,7 @@ public final class StatusRule {
     for (Status status : only(statuses, each -> isFinal(each.line, listed))) {
       returnOfPayment(status.line, listed).ifPresent(returns::add);
       attemptEndedBy(status)
+          .filter(_ -> !mayPrecedeItsPayment(status.line, listed))
           .filter(attempt -> ledger.reports().of(attempt).isEmpty() || isOpen(attempt))
           .ifPresent(
               it -> ends.add(Fact.Acknowledgment.of(it.generation(), status.line.reference())));
@@ -72,6 +74,19 @@ public final class StatusRule {
     return line.rejectionCode().filter(finalReasons::contains).isPresent()
         && !listed.exceedsLimit()
         && !listed.undecided().contains(line);
+  }
+
+  /**
+   * Whether a line returns an operation that was never seen. It may have a reference of its own,
+   * and if it ended the attempt, its payment could later look like that of a retry.
+   */
+  private boolean mayPrecedeItsPayment(SettlementLine line, JobLines listed) {
+    return line.isReversed()
+        && !any(
+            Lists.concat(ledger.reports().all(), listed.facts()),
+            it ->
+                line.reference().equals(it.reference())
+                    && (it.isSuccess() || it.is(Fact.Status.ACCEPTED)));
   }
 
   private boolean isOpen(Permit attempt) {
@@ -139,7 +154,8 @@ public final class StatusRule {
 
   /**
    * Returns the reversal of the job's payment, if a return that has a reference of its own can only
-   * be about that one. It needs one request, one payment, and the job's whole amount.
+   * be about that one. It needs one request, one payment, and the job's whole amount. If the
+   * payment is not known yet, this returns a note, with which the ledger reverses it later.
    */
   private Optional<Fact> returnOfPayment(SettlementLine line, JobLines listed) {
     List<String> payments =
@@ -153,8 +169,13 @@ public final class StatusRule {
     if (!line.isReversed()
         || !isWhole
         || ledger.requests().all().size() != 1
-        || payments.size() != 1) {
+        || payments.size() > 1) {
       return Optional.empty();
+    } else if (payments.isEmpty()) {
+      Note.Kind early = Note.Kind.EARLY_RETURN;
+      return ledger.reports().isSending() || early.isAmong(job.facts.outcomes(), line.reference())
+          ? Optional.empty()
+          : Optional.of(early.about(line.reference()));
     }
     String payment = payments.getFirst();
     boolean isAsBooked =
