@@ -68,16 +68,19 @@
     <sqlFile path="durable/migration/V21__schema_version_2.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
   </changeSet>
   <changeSet id="V22" author="handoff-fence" dbms="postgresql">
-    <sqlFile path="durable/migration/V22__index_predicates.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+    <sqlFile path="durable/migration/V22__lock_out_version_1.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
   </changeSet>
   <changeSet id="V23" author="handoff-fence" dbms="postgresql">
-    <sqlFile path="durable/migration/V23__restores.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+    <sqlFile path="durable/migration/V23__index_predicates.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
   </changeSet>
   <changeSet id="V24" author="handoff-fence" dbms="postgresql">
-    <sqlFile path="durable/migration/V24__review_requests.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+    <sqlFile path="durable/migration/V24__restores.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
   </changeSet>
   <changeSet id="V25" author="handoff-fence" dbms="postgresql">
-    <sqlFile path="durable/migration/V25__reported_amounts.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+    <sqlFile path="durable/migration/V25__review_requests.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  </changeSet>
+  <changeSet id="V26" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V26__reported_amounts.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
   </changeSet>
   <changeSet id="V27" author="handoff-fence" dbms="postgresql">
     <sqlFile path="durable/migration/V27__files.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
@@ -85,7 +88,7 @@
   <changeSet id="V28" author="handoff-fence" dbms="postgresql">
     <sqlFile path="durable/migration/V28__chains.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
   </changeSet>
-  <changeSet id="V30" author="handoff-fence" dbms="postgresql">
-    <sqlFile path="durable/migration/V30__schema_version_3.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
+  <changeSet id="V29" author="handoff-fence" dbms="postgresql">
+    <sqlFile path="durable/migration/V29__schema_version_3.sql" encoding="UTF-8" splitStatements="false" stripComments="false"/>
   </changeSet>
 </databaseChangeLog>

@@ -231,6 +231,21 @@ select * from member) as members,
     )
     offset 0 rows
   ) as job
+where exists (
+  select 1 as one
+  from durable.work
+  where (
+    durable.work.scope_key = :scope_key
+    and durable.work.work_id = (cast(
+      :work_ids
+      as uuid[]
+    ))[1]
+    and (
+      durable.work.replaces is not null
+      or durable.work.replaced_by is not null
+    )
+  )
+)
 order by members.place;
 
 -- ChainViewSql.OTHER_JOBS

@@ -171,6 +171,9 @@ class StoredFormatsTest {
 
       assertThatThrownBy(() -> Shop.store(store.url).deploy())
           .hasMessageContainingAll("billing-7 (schema version 1)", "stop these workers");
+      assertThat(store.values("SELECT max(version::integer) FROM durable.durable_schema_history"))
+          .as("the last script of the version that still supports this worker")
+          .containsExactly("21");
 
       store.execute("UPDATE durable.worker SET stopped_at = now()");
       assertThat(Shop.store(store.url).deploy().check()).isEmpty();

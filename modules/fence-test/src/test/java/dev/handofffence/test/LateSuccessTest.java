@@ -28,7 +28,7 @@ class LateSuccessTest {
   void lateSuccess_cancelsTheReplacement(TestWorker worker, WorkQueue queue, DataSource database) {
     worker.register(charge());
     Work<String, String> first = worker.run(CHARGE.request("order-1", "expired card"));
-    queue.replace(CHARGE, CHARGE.request("order-1", "new card"));
+    queue.replace(CHARGE, CHARGE.request(first.key(), "new card"));
 
     Outcome<String> paid = Outcome.applied("ch_1", "ch_1");
     queue.reportOutcome(CHARGE, first.providerKey(), "ch_1", paid);

@@ -5,11 +5,13 @@ import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.named;
 import static dev.handofffence.internal.sql.Columns.qualified;
 import static java.util.stream.Collectors.groupingBy;
+import static org.jooq.impl.DSL.exists;
 import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.lateral;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.selectOne;
 import static org.jooq.impl.DSL.table;
 
 import dev.handofffence.Effect;
@@ -77,7 +79,7 @@ public final class ChainViewSql {
   public static Optional<ChainView> read(OperatorContext context, WorkView job) {
     Binds binds = ScopedSql.binds(job.scope()).set(WORK_IDS, new UUID[] {job.workId()});
     List<Row> rows = context.query(ScopedSql.USE_SCOPE, CHAIN, binds);
-    if (rows.isEmpty() || (rows.size() == 1 && rows.getFirst().get(WORK.EARLIER_EFFECT) == null)) {
+    if (rows.isEmpty()) {
       return Optional.empty();
     }
     var removed = rows.getFirst().get(WORK.EARLIER_EFFECT);
@@ -105,6 +107,7 @@ public final class ChainViewSql {
     return all;
   }
 
+  /** Selects the chain of the only given job, and nothing if that is in none. */
   private static Statement chain() {
     Field<UUID> id = qualified(MEMBERS, ID);
     Field<?> earlierEffect =
@@ -121,6 +124,13 @@ public final class ChainViewSql {
         select(WorkViewSql.COLUMNS.stream().map(each -> column(job, each)).toList())
             .select(earlierEffect)
             .from(MEMBERS, lateral(job))
+            .where(
+                exists(
+                    selectOne()
+                        .from(WORK)
+                        .where(WORK.SCOPE_KEY.eq(ScopedSql.SCOPE_KEY))
+                        .and(WORK.WORK_ID.eq(field("({0})[1]", SQLDataType.UUID, WORK_IDS)))
+                        .and(WORK.REPLACES.isNotNull().or(WORK.REPLACED_BY.isNotNull()))))
             .orderBy(qualified(MEMBERS, PLACE)));
   }
 }

@@ -1,8 +1,8 @@
--- Completes schema version 3. The library of version 2 keeps working, and that of version 1 is locked out.
+-- Completes schema version 3. The library of version 2 keeps working.
 DO $$ BEGIN PERFORM durable.begin_migration('{durable.open_conflict}'); END $$;
 SET LOCAL citus.enable_ddl_propagation = off;
 
-UPDATE durable.store SET schema_version = 3, min_writer_version = 2;
+UPDATE durable.store SET schema_version = 3;
 
 -- No kind of conflict needs to be hidden from version 1 anymore.
 CREATE OR REPLACE VIEW durable.open_conflict AS
