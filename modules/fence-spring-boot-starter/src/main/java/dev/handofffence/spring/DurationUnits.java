@@ -2,6 +2,7 @@ package dev.handofffence.spring;
 
 import java.time.Duration;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.bind.AbstractBindHandler;
 import org.springframework.boot.context.properties.bind.BindContext;
@@ -21,7 +22,7 @@ final class DurationUnits implements ConfigurationPropertiesBindHandlerAdvisor {
   public BindHandler apply(BindHandler parent) {
     return new AbstractBindHandler(parent) {
       @Override
-      public <T> Bindable<T> onStart(
+      public <T> @Nullable Bindable<T> onStart(
           ConfigurationPropertyName name, Bindable<T> target, BindContext context) {
         if (FenceProperties.includes(name) && target.getType().toClass() == Duration.class) {
           context
