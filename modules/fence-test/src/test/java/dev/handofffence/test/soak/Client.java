@@ -1,5 +1,6 @@
 package dev.handofffence.test.soak;
 
+import dev.handofffence.ProviderSafety;
 import dev.handofffence.SendCheck;
 import dev.handofffence.test.soak.Operation.Request;
 import java.io.IOException;
@@ -38,6 +39,9 @@ record Client(Shop shop, int maxRequests, BooleanSupplier isLost) {
       SendCheck check = SendCheck.current();
       check.begin();
       check.verify();
+      if (number > 1 && endpoint.safety() == ProviderSafety.IDEMPOTENT) {
+        order.hasRepeatWithoutKey = true;
+      }
       Request request = new Request(endpoint, providerKey, shop.now(), isLost);
       try {
         if (!beforeWrite.getAsBoolean()) {
