@@ -4,12 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.handofffence.Problem;
+import dev.handofffence.WorkQueue;
+import dev.handofffence.batch.Charges;
 import dev.handofffence.batch.Payouts;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.util.Map;
+import org.jooq.SQLDialect;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,6 +43,36 @@ class BatchFailoverTest extends ReplicatedStore {
     run.result();
 
     assertThat(payouts.audit()).isEqualTo(Map.of("SUCCEEDED/YES", 5L));
+  }
+
+  @Test
+  void sharedHandoff_waitsForTheSynchronousStandby() throws Exception {
+    sql(primary, Charges.TABLES + ";" + Charges.ADD_CUSTOMERS);
+    Charges charges = new Charges();
+    charges.contract = charges.contract.leaseDuration(Duration.ofMinutes(5));
+    charges.enqueue(merchant.queue, 5);
+    set(primary, "synchronous_standby_names = '*'");
+    awaitTrue(primary, "SELECT sync_state = 'sync' FROM pg_stat_replication");
+    WorkQueue queue =
+        WorkQueue.builder(DSL.using(dataSource(DurableDatabase.RUNTIME), SQLDialect.POSTGRES))
+            .scopeBinder(Charges.together(5, this::cutReplication))
+            .build();
+    Worker.Builder worker =
+        Worker.builder(queue)
+            .dispatcher(dataSource(DurableDatabase.DISPATCHER))
+            .register(charges.definition(Charges.Call.EACH, Charges::usual));
+
+    var run = Background.start(() -> worker.runOnce(5, Merchant.TIMEOUT));
+    awaitTrue(
+        primary,
+        "SELECT count(*) > 0 FROM pg_stat_activity WHERE wait_event = 'SyncRep'"
+            + " AND query LIKE '%COMMIT' AND query_start < now() - interval '1.2 seconds'");
+    assertThat(charges.charged()).isEmpty();
+    set(primary, "synchronous_standby_names = ''");
+    run.result();
+
+    assertThat(charges.charged()).isEqualTo(Charges.upTo(5));
+    assertThat(charges.calls).containsExactly(Charges.upTo(5));
   }
 
   private Worker.Builder worker() {

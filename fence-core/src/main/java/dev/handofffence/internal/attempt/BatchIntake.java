@@ -3,6 +3,7 @@ package dev.handofffence.internal.attempt;
 import dev.handofffence.internal.lifecycle.Exit;
 import dev.handofffence.internal.thread.Threads;
 import java.time.Duration;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
@@ -54,6 +55,16 @@ public final class BatchIntake {
       mayFindMore = !isClosed() && claimMore.test(this);
     }
     return waiting.poll();
+  }
+
+  /** Returns the followers that wait now, and leaves them waiting. */
+  List<Attempt> waiting() {
+    return List.copyOf(waiting);
+  }
+
+  /** Takes a follower out of turn. Returns false if it has been requeued. */
+  boolean take(Attempt follower) {
+    return waiting.remove(follower);
   }
 
   /** Requeues the waiting followers, and lets the worker begin the backlog's next batch. */

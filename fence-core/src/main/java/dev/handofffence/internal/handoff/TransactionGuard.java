@@ -22,8 +22,15 @@ final class TransactionGuard implements AutoCloseable {
   private final CancellationToken.Registration registration;
   private volatile @Nullable BorrowedConnection connection;
 
-  TransactionGuard(CancellationToken token) {
-    registration = token.onCancel(() -> Threads.QUERY_CANCELER.execute(this::abortUnlessEnded));
+  /**
+   * Starts guarding.
+   *
+   * @param isShared whether the jobs of a {@link SharedHandoff} are about to need the transaction's
+   *     locks and its connection, so that it gets no grace period
+   */
+  TransactionGuard(CancellationToken token, boolean isShared) {
+    Runnable end = isShared ? this::terminateUnlessEnded : this::abortUnlessEnded;
+    registration = token.onCancel(() -> Threads.QUERY_CANCELER.execute(end));
   }
 
   /** Remembers the transaction's connection, and returns the argument. */
@@ -49,6 +56,12 @@ final class TransactionGuard implements AutoCloseable {
   private void abortUnlessEnded() {
     if (!Threads.await(ended, GRACE_PERIOD) && connection != null) {
       connection.discard();
+    }
+  }
+
+  private void terminateUnlessEnded() {
+    if (ended.getCount() > 0 && connection != null && connection.isConnected()) {
+      connection.handle().terminate();
     }
   }
 
