@@ -2,13 +2,16 @@ package dev.handofffence;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.handofffence.internal.facade.StoreQueue;
 import dev.handofffence.internal.validation.Arguments;
+import dev.handofffence.store.DurableSql;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jooq.DSLContext;
@@ -47,6 +50,25 @@ record DefaultBatchAuthorization<P, T, R>(
   @Override
   public BiFunction<DSLContext, List<Work<P, R>>, Map<Work<P, R>, ?>> call() {
     return this::allowed;
+  }
+
+  @Override
+  public void rehearse(
+      WorkQueue queue, List<Work<P, R>> jobs, BiConsumer<DSLContext, Map<Work<P, R>, ?>> inspection)
+      throws Exception {
+    var context = ((StoreQueue) queue.unwrap()).context();
+    String scope = jobs.getFirst().scope();
+    try (AutoCloseable _ = context.scopeBinder().bind(scope)) {
+      context
+          .transactions()
+          .inNewTransaction(tx -> {
+            DurableSql.setScope(tx, scope);
+            Map<Work<P, R>, T> allowed = allowed(tx.dsl(), jobs);
+            context.transactions().flush(tx);
+            inspection.accept(tx.dsl(), allowed);
+            return allowed;
+          });
+    }
   }
 
   Optional<T> alone(DSLContext tx, Work<P, R> job) {

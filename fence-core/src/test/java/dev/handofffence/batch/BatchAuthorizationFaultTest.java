@@ -376,7 +376,7 @@ class BatchAuthorizationFaultTest extends ChargesFixture {
 
   @ParameterizedTest
   @EnumSource
-  @Tag("slow")
+  @Tag("nightly")
   void killedWorker_leavesOnlyJobsAmbiguousThatMayHaveSent(Kill kill) {
     charges.enqueue(queue, JOBS);
     try (ChildJvm child = ChildJvm.start(Sender.class, store.database.jdbcUrl(), kill.name())) {

@@ -148,6 +148,9 @@ public interface TestWorker {
    * send a job twice. Let it call {@link FakeProvider#callAll}. A job may return {@code accepted}
    * only if the provider has its request.
    *
+   * <p>A definition with {@code authorizeBatch} must also pass {@link #verifyBatchAuthorization}
+   * with three requests, so it needs a supplier of requests with different keys.
+   *
    * <p>One scenario disables the queue's scope, and enables it again when it ends. If the process
    * is killed in between, the scope stays disabled ({@link Problem#SCOPE_DISABLED}), and you need a
    * new test database.
@@ -270,6 +273,27 @@ public interface TestWorker {
    * @throws IllegalStateException if no definition is registered for the contract
    */
   <P, R> void verifyFailureModes(Supplier<WorkRequest<P, R>> requests, FakeMailServer server);
+
+  /**
+   * Tests that the function of {@code authorizeBatch} or {@code authorizeBatchWith} does for a list
+   * what it does for one job after another. Pass requests that the function treats differently,
+   * such as one that it denies, and enough to exceed a limit. No job is sent. As a side effect,
+   * this method deletes all jobs from the queue, and commits the writes of the single calls.
+   *
+   * <p>It finds the list that a worker would commit, from the requests in their order and in
+   * reverse. Each job of such a list must also be allowed alone. The first list must return the
+   * same values, and leave the same rows, as single calls in its order. Timestamps are not
+   * compared, nor is anything that differs between two calls with that list, such as generated IDs.
+   *
+   * @param <P> the payload type
+   * @param <R> the result type
+   * @param requests requests of one contract, of which at least two can be allowed in one call
+   * @throws AssertionError naming the difference and the fix
+   * @throws IllegalStateException if no definition with a batch authorization is registered for the
+   *     contract
+   */
+  @Provisional
+  <P, R> void verifyBatchAuthorization(List<WorkRequest<P, R>> requests);
 
   /**
    * Lets authorizations read the given tables without a lock in {@link #verifyFailureModes}. By
