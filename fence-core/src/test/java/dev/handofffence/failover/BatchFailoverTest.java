@@ -31,9 +31,9 @@ class BatchFailoverTest extends ReplicatedStore {
     payouts.atAuthorization(5, key -> cutReplication());
 
     var run = Background.start(() -> worker().runOnce(5, Merchant.TIMEOUT));
+    // Earlier commits, such as the claim, wait for the standby too, but only briefly.
+    awaitTrue(primary, "SELECT count(*) = 5 FROM durable.handoff WHERE awaits_file");
     awaitTrue(primary, "SELECT count(*) > 0 FROM pg_stat_activity WHERE wait_event = 'SyncRep'");
-    assertThat(sql(primary, "SELECT count(*) FROM durable.handoff WHERE awaits_file"))
-        .isEqualTo("5");
     assertThat(payouts.bank.paid()).isEmpty();
     set(primary, "synchronous_standby_names = ''");
     run.result();

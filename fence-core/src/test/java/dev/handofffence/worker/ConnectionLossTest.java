@@ -1,6 +1,7 @@
 package dev.handofffence.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
@@ -15,8 +16,10 @@ import dev.handofffence.testing.WirePoint;
 import dev.handofffence.testing.WireProxy;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.sql.DataSource;
+import org.jooq.impl.DSL;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -46,6 +49,31 @@ class ConnectionLossTest {
       Worker.Builder builder = newWorker(runtimePool, dispatcherPool);
       try (Worker worker = WorkerFixture.fastPolling(builder).start()) {
         assertRunsAfter(worker, () -> WorkerFixture.killSessions(store));
+      }
+    }
+  }
+
+  /** The worker ignores a failure of its statistics, but must still notice the new session. */
+  @Test
+  void sessionLostDuringStatistics_reportsTheCommitCounterAtOnce() throws SQLException {
+    Worker.Builder builder =
+        newWorker(store.database.runtime(), store.database.dispatcher())
+            .heartbeatInterval(Duration.ofMinutes(5));
+    try (Connection other = store.database.superuser().getConnection()) {
+      other.setAutoCommit(false);
+      DSL.using(other).execute("LOCK TABLE durable.backlog_sample");
+      try (Worker _ = builder.start()) {
+        WorkerFixture.until(() ->
+            WorkerFixture.isTrue(
+                store,
+                "SELECT count(pg_terminate_backend(pid)) > 0 FROM pg_stat_activity"
+                    + " WHERE datname = current_database() AND wait_event = 'relation'"));
+        other.rollback();
+
+        await()
+            .atMost(Duration.ofMinutes(1))
+            .until(() ->
+                WorkerFixture.isTrue(store, "SELECT commit_no > 1 FROM durable.worker_commit"));
       }
     }
   }
