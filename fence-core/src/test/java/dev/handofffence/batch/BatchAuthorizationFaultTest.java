@@ -7,7 +7,7 @@ import static dev.handofffence.batch.Charges.until;
 import static dev.handofffence.batch.Charges.upTo;
 import static dev.handofffence.batch.Charges.usual;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.handofffence.Effect;
 import dev.handofffence.Outcome;
@@ -67,7 +67,7 @@ class BatchAuthorizationFaultTest extends ChargesFixture {
               case "error" -> query(tx, FAILS_FOR_5, jobs);
               case "deferred constraint" -> tx.execute("INSERT INTO public.once VALUES (1), (1)");
               case "changed scope" -> tx.execute("SELECT durable.set_scope('other')");
-              default -> catchThrowable(() -> query(tx, FAILS_FOR_5, jobs));
+              default -> assertThatThrownBy(() -> query(tx, FAILS_FOR_5, jobs));
             }
           }
           return allowed;
@@ -109,7 +109,8 @@ class BatchAuthorizationFaultTest extends ChargesFixture {
     beforeTheHandoff =
         () -> {
           queue.cancel(charges.contract, "k1");
-          queue.reportOutcome(charges.contract, job(5).providerKey(), "ch_5", Outcome.applied("paid"));
+          queue.reportOutcome(
+              charges.contract, job(5).providerKey(), "ch_5", Outcome.applied("paid"));
         };
 
     runTogether(call, Charges::usual);
@@ -182,7 +183,8 @@ class BatchAuthorizationFaultTest extends ChargesFixture {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void delayAfterTheCommit_countsForEachJob(boolean exceedsTheTimeLimit) {
-    charges.contract = charges.contract.sendTimeLimit(Duration.ofSeconds(exceedsTheTimeLimit ? 1 : 120));
+    charges.contract =
+        charges.contract.sendTimeLimit(Duration.ofSeconds(exceedsTheTimeLimit ? 1 : 120));
     afterTheFirstCommit(() -> {
       store.requestCancellation(job(5).workId());
       BatchFixture.pass(Duration.ofMillis(exceedsTheTimeLimit ? 1000 : 150));
@@ -219,16 +221,17 @@ class BatchAuthorizationFaultTest extends ChargesFixture {
   }
 
   private void useRunner(Function<TransactionalCallable<?>, Object> runner) {
-    served = () ->
-        WorkQueue.builder(
-            store.runtime(),
-            new TransactionRunner() {
-              @Override
-              @SuppressWarnings("unchecked")
-              public <T> T inNewTransaction(TransactionalCallable<T> body) {
-                return (T) runner.apply(body);
-              }
-            });
+    served =
+        () ->
+            WorkQueue.builder(
+                store.runtime(),
+                new TransactionRunner() {
+                  @Override
+                  @SuppressWarnings("unchecked")
+                  public <T> T inNewTransaction(TransactionalCallable<T> body) {
+                    return (T) runner.apply(body);
+                  }
+                });
   }
 
   @Test
@@ -328,8 +331,10 @@ class BatchAuthorizationFaultTest extends ChargesFixture {
               return usual(tx, jobs);
             };
     charges.enqueue(queue, JOBS);
-    var one = worker(charges.definition(Call.EACH, beginningWith.apply(100)), together(4, () -> {}));
-    var two = worker(charges.definition(Call.EACH, beginningWith.apply(101)), together(4, () -> {}));
+    var one =
+        worker(charges.definition(Call.EACH, beginningWith.apply(100)), together(4, () -> {}));
+    var two =
+        worker(charges.definition(Call.EACH, beginningWith.apply(101)), together(4, () -> {}));
 
     try (var log = CapturedLog.start()) {
       var other = Background.run(() -> one.runOnce(4, TIMEOUT));
@@ -353,7 +358,9 @@ class BatchAuthorizationFaultTest extends ChargesFixture {
           return usual(tx, jobs);
         };
 
-    worker(charges.definition(Call.FILE, check), _ -> () -> {}).concurrency(8).runOnce(200, TIMEOUT);
+    worker(charges.definition(Call.FILE, check), _ -> () -> {})
+        .concurrency(8)
+        .runOnce(200, TIMEOUT);
 
     assertThat(charges.charged()).isEqualTo(upTo(200));
     assertThat(charges.calls.stream().limit(12).filter(jobs -> jobs.size() > 1)).hasSize(1);

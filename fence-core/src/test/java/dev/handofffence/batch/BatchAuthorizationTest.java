@@ -33,9 +33,9 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -82,8 +82,7 @@ class BatchAuthorizationTest extends ChargesFixture {
 
   @Test
   void checkThatDeniesOneMoreJobEachTime_getsThreeLists() {
-    runTogether(
-        Call.EACH, (tx, jobs) -> usual(tx, jobs).subList(0, Math.max(1, jobs.size() - 1)));
+    runTogether(Call.EACH, (tx, jobs) -> usual(tx, jobs).subList(0, Math.max(1, jobs.size() - 1)));
 
     assertChargedExcept();
     assertThat(charges.calls).filteredOn(jobs -> jobs.size() > 1).hasSize(3);
@@ -253,7 +252,8 @@ class BatchAuthorizationTest extends ChargesFixture {
     worker(definition, together(2 * JOBS, () -> {})).runOnce(2 * JOBS, TIMEOUT);
 
     assertThat(scopesSeen)
-        .isEqualTo(Map.of("a", Collections.nCopies(JOBS, "a"), "b", Collections.nCopies(JOBS, "b")));
+        .isEqualTo(
+            Map.of("a", Collections.nCopies(JOBS, "a"), "b", Collections.nCopies(JOBS, "b")));
   }
 
   /** Two workers run 40 jobs that share a limit of 25. */

@@ -67,7 +67,8 @@ final class HandoffGroup<P, R> {
    *
    * @param expected the number of offers for which the leader waits
    */
-  HandoffGroup(Invoker invoker, BatchAuthorizer<P, R> authorizer, GroupBudget budget, int expected) {
+  HandoffGroup(
+      Invoker invoker, BatchAuthorizer<P, R> authorizer, GroupBudget budget, int expected) {
     this.invoker = invoker;
     this.authorizer = authorizer;
     this.budget = budget;

@@ -4,6 +4,7 @@ package dev.handofffence.benchmarks;
 enum Library {
   FENCE("Handoff Fence"),
   DB_SCHEDULER("db-scheduler"),
+  DB_SCHEDULER_SETS("db-scheduler, set-based SQL"),
   OUTBOX("transaction-outbox"),
   JOBRUNR("JobRunr"),
   DBOS("DBOS"),
@@ -19,6 +20,10 @@ enum Library {
     return switch (this) {
       case FENCE -> new FenceQueue(shop);
       case DB_SCHEDULER -> new DbSchedulerQueue(shop, Settings.TUNED);
+      case DB_SCHEDULER_SETS -> {
+        shop.groupByHand();
+        yield new DbSchedulerQueue(shop, Settings.TUNED);
+      }
       case OUTBOX -> new OutboxQueue(shop, Settings.TUNED);
       case JOBRUNR -> new JobRunrQueue(shop, Settings.TUNED);
       case DBOS -> new DbosQueue(shop, Settings.TUNED);

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
@@ -24,6 +25,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.jooq.DSLContext;
@@ -41,6 +43,7 @@ final class PayoutFile {
   private static final Section SECTION = new Section(KEY);
   private static final List<Integer> SIZES = List.of(1_500, 15_000);
   private static final double MAX_RATIO = 0.6;
+  private static final double MAX_RATIO_OF_SETS = 0.5;
   private static final double MAX_OTHER_WAIT_SECONDS = 2;
   private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
@@ -53,11 +56,12 @@ final class PayoutFile {
   private enum Mode {
     SINGLE,
     FILE,
+    FILE_OF_SETS,
     FILE_BESIDE_MAILS
   }
 
   /** The CPU time is in milliseconds per payout, and the other times are in seconds. */
-  private record Run(double cpu, double seconds, double longestMail) {}
+  private record Run(double cpu, double seconds, double untilUpload, double longestMail) {}
 
   private record Pair(Run single, Run file) {
     double ratio() {
@@ -68,6 +72,7 @@ final class PayoutFile {
   private final Database database;
   private final DataSource pool;
   private final Monitor monitor;
+  private volatile long uploadedAt;
 
   private PayoutFile(Database database, DataSource pool, Monitor monitor) {
     this.database = database;
@@ -102,8 +107,8 @@ final class PayoutFile {
     double load = ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage();
     var table =
         new StringBuilder(
-            "| Payouts | Database CPU, one call each (ms) | In one file | Ratio | Time for the file (s) | Longest wait of another job (s) |\n"
-                + "| ---: | ---: | ---: | ---: | ---: | ---: |");
+            "| Payouts | Database CPU, one call each (ms) | In one file | Ratio | Time for the file (s) | Until the upload (s) | With a batch authorization (s) | Longest wait of another job (s) |\n"
+                + "| ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |");
     boolean meetsBounds = true;
     try (var server = PeerThroughput.startServer();
         var database = new Database(server.jdbcUrl("postgres", "postgres"))) {
@@ -112,15 +117,26 @@ final class PayoutFile {
           var monitor = new Monitor(database)) {
         var scenario = new PayoutFile(database, pool, monitor);
         scenario.compare(scaled(SIZES.get(0), scale), 1); // the warm-up
+        scenario.measure(Mode.FILE_OF_SETS, scaled(SIZES.get(0), scale));
         for (int size : SIZES) {
           int payouts = scaled(size, scale);
           Pair pair = scenario.compare(payouts, size == SIZES.get(0) ? rounds : 1);
           double wait = scenario.measure(Mode.FILE_BESIDE_MAILS, payouts).longestMail;
+          double inSets = scenario.measure(Mode.FILE_OF_SETS, payouts).untilUpload;
           table.append(
               Report.format(
-                  "\n| %,d | %.2f | %.2f | %.2f | %.1f | %.2f |",
-                  payouts, pair.single.cpu, pair.file.cpu, pair.ratio(), pair.file.seconds, wait));
+                  "\n| %,d | %.2f | %.2f | %.2f | %.1f | %.1f | %.1f | %.2f |",
+                  payouts,
+                  pair.single.cpu,
+                  pair.file.cpu,
+                  pair.ratio(),
+                  pair.file.seconds,
+                  pair.file.untilUpload,
+                  inSets,
+                  wait));
           meetsBounds &= pair.ratio() <= MAX_RATIO && wait <= MAX_OTHER_WAIT_SECONDS;
+          meetsBounds &=
+              size < SIZES.getLast() || inSets <= MAX_RATIO_OF_SETS * pair.file.untilUpload;
         }
       }
       String markdown =
@@ -177,7 +193,7 @@ final class PayoutFile {
       Files.writeString(
           Benchmarks.OUTPUT.resolve(KEY + "-" + mode + ".csv"), monitor.profile(payouts));
       verify(files, mode == Mode.SINGLE ? payouts : 1, payouts);
-      return new Run(cpu, seconds, longestMail / 1e9);
+      return new Run(cpu, seconds, (uploadedAt - start) / 1e9, longestMail / 1e9);
     }
   }
 
@@ -206,9 +222,11 @@ final class PayoutFile {
     return queue;
   }
 
-  private static WorkDefinition<Integer, Void> payout(
-      Mode mode, int payouts, Queue<List<UUID>> files) {
-    var authorized = WorkDefinition.of(PAYOUT).authorizeWith(PayoutFile::account);
+  private WorkDefinition<Integer, Void> payout(Mode mode, int payouts, Queue<List<UUID>> files) {
+    var authorized =
+        mode == Mode.FILE_OF_SETS
+            ? WorkDefinition.of(PAYOUT).authorizeBatchWith(200, Work::payload, PayoutFile::accounts)
+            : WorkDefinition.of(PAYOUT).authorizeWith(PayoutFile::account);
     return mode == Mode.SINGLE
         ? authorized.send((job, account) -> upload(Set.of(job), files))
         : authorized.sendBatch(
@@ -226,9 +244,22 @@ final class PayoutFile {
         .map(row -> row.get(0, Integer.class));
   }
 
+  private static Map<Work<Integer, Void>, Integer> accounts(
+      DSLContext tx, List<Work<Integer, Void>> jobs) {
+    Integer[] ids = jobs.stream().map(Work::payload).toArray(Integer[]::new);
+    Set<Integer> active =
+        tx.resultQuery(
+                "SELECT id FROM customer WHERE id = ANY (?) AND active ORDER BY id FOR NO KEY UPDATE",
+                DSL.val(ids))
+            .fetchSet(0, Integer.class);
+    return jobs.stream()
+        .filter(job -> active.contains(job.payload()))
+        .collect(Collectors.toMap(job -> job, Work::payload));
+  }
+
   /** The bank acknowledges at once. */
-  private static Outcome<Void> upload(
-      Collection<? extends Work<?, ?>> jobs, Queue<List<UUID>> files) {
+  private Outcome<Void> upload(Collection<? extends Work<?, ?>> jobs, Queue<List<UUID>> files) {
+    uploadedAt = System.nanoTime();
     files.add(jobs.stream().map(Work::providerKey).toList());
     return Outcome.accepted(Duration.ofDays(4));
   }

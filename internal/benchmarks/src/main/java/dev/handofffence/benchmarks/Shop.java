@@ -2,15 +2,22 @@ package dev.handofffence.benchmarks;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntConsumer;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jooq.ConnectionRunnable;
 import org.jooq.DSLContext;
@@ -29,6 +36,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 final class Shop implements AutoCloseable {
 
   static final int CUSTOMERS = 1000;
+  static final int MAX_SET = 64;
 
   private static final String RECORD_EFFECTS =
       """
@@ -56,6 +64,8 @@ final class Shop implements AutoCloseable {
   private final Queue<Long> latencyNanos = new ConcurrentLinkedQueue<>();
   private final Queue<Integer> charges = new ConcurrentLinkedQueue<>();
   private final Map<Integer, Integer> failures = new ConcurrentHashMap<>();
+  private volatile @Nullable GroupedByHand checks;
+  private volatile @Nullable GroupedByHand payments;
   private volatile int readsBeforeUpdate;
   private volatile IntConsumer onCommit = order -> {};
   private volatile IntConsumer onCharge = order -> {};
@@ -79,6 +89,12 @@ final class Shop implements AutoCloseable {
     owner.execute(
         "INSERT INTO orders SELECT " + columns + " FROM generate_series(0, ? - 1) n", count);
     owner.execute("ANALYZE orders");
+    if (workload.usesSets()) {
+      Integer[] denied =
+          IntStream.range(0, CUSTOMERS).filter(workload::denies).boxed().toArray(Integer[]::new);
+      owner.execute(
+          "UPDATE customer SET active = NOT active WHERE active = (id = ANY (?))", DSL.val(denied));
+    }
   }
 
   /** Places an order and measures the duration of its transaction. */
@@ -122,13 +138,64 @@ final class Shop implements AutoCloseable {
       stopTimer(order);
       return;
     }
-    inTransaction(connection -> authorize(connection, order));
+    if (!(checks == null ? authorizeAlone(order) : checks.ask(order))) {
+      stopTimer(order);
+      return;
+    }
     charge(order);
-    if (jpa != null) {
+    if (payments != null) {
+      payments.ask(order);
+    } else if (jpa != null) {
       inTransaction(connection -> markPaid(connection, order));
     } else if (workload.marksPaid()) {
       db.connection(connection -> markPaid(connection, order));
     }
+  }
+
+  private boolean authorizeAlone(int order) {
+    var isAllowed = new AtomicBoolean();
+    inTransaction(connection -> isAllowed.set(authorize(connection, order)));
+    return isAllowed.get();
+  }
+
+  /** Makes {@link #run} use the set-based SQL, for the orders of all threads that are waiting. */
+  void groupByHand() {
+    checks =
+        new GroupedByHand(orders -> {
+          Set<Integer> allowed = new HashSet<>();
+          inTransaction(connection -> allowed.addAll(authorizeAll(connection, orders)));
+          return allowed;
+        });
+    payments =
+        new GroupedByHand(orders -> {
+          String[] effects = Collections.nCopies(orders.length, "YES").toArray(String[]::new);
+          db.connection(connection -> recordEffects(connection, orders, effects));
+          return Set.of();
+        });
+  }
+
+  /** Like {@link #authorize}, with two statements for all orders. Returns the allowed ones. */
+  Set<Integer> authorizeAll(Connection connection, int[] orders) throws SQLException {
+    Set<Integer> active = new HashSet<>();
+    try (var statement =
+        connection.prepareStatement(
+            "SELECT id FROM customer WHERE id = ANY (?) AND active ORDER BY id FOR UPDATE")) {
+      statement.setObject(1, IntStream.of(orders).map(order -> order % CUSTOMERS).toArray());
+      for (var rows = statement.executeQuery(); rows.next(); ) {
+        active.add(rows.getInt(1));
+      }
+    }
+    int[] allowed =
+        IntStream.of(orders).filter(each -> active.contains(each % CUSTOMERS)).toArray();
+    if (allowed.length > 0) {
+      try (var statement =
+          connection.prepareStatement(
+              "INSERT INTO ledger SELECT unnest(?::int[]) ON CONFLICT DO NOTHING")) {
+        statement.setObject(1, allowed);
+        statement.execute();
+      }
+    }
+    return IntStream.of(allowed).boxed().collect(Collectors.toSet());
   }
 
   /**
@@ -144,19 +211,28 @@ final class Shop implements AutoCloseable {
     return isFirst;
   }
 
-  void authorize(Connection connection, int order) throws SQLException {
+  /** Locks the customer and, if it is active, writes the ledger row and returns true. */
+  boolean authorize(Connection connection, int order) throws SQLException {
     if (jpa != null) {
       jpa.authorize(order);
-      return;
+      return true;
     }
     int customer = order % CUSTOMERS;
-    execute(connection, "SELECT active FROM customer WHERE id = ? FOR UPDATE", customer);
+    try (var lock =
+        connection.prepareStatement("SELECT active FROM customer WHERE id = ? FOR UPDATE")) {
+      lock.setInt(1, customer);
+      var rows = lock.executeQuery();
+      if (!rows.next() || !rows.getBoolean(1)) {
+        return false;
+      }
+    }
     if (isDistributed) {
       execute(
           connection, "INSERT INTO ledger VALUES (?, ?) ON CONFLICT DO NOTHING", customer, order);
     } else {
       execute(connection, "INSERT INTO ledger VALUES (?) ON CONFLICT DO NOTHING", order);
     }
+    return true;
   }
 
   String charge(int order) {
@@ -258,7 +334,10 @@ final class Shop implements AutoCloseable {
 
   /** Fails if a library skipped or repeated any work. */
   void verify(int jobs) {
-    int sent = workload.callsProvider() ? jobs : 0;
+    long allowed = IntStream.range(0, jobs).filter(n -> !workload.denies(n % CUSTOMERS)).count();
+    long sent = workload.callsProvider() ? allowed : 0;
+    require(
+        "denied charges", 0, charges.stream().filter(n -> workload.denies(n % CUSTOMERS)).count());
     require("charges", sent, charges.size());
     require(
         "failed attempts",
@@ -269,7 +348,7 @@ final class Shop implements AutoCloseable {
     require("orders", jobs, db.fetchCount(DSL.table("orders")));
     require(
         "paid orders",
-        workload.marksPaid() ? jobs : 0,
+        workload.marksPaid() ? allowed : 0,
         db.fetchCount(DSL.table("orders"), DSL.condition("paid")));
   }
 
@@ -278,6 +357,7 @@ final class Shop implements AutoCloseable {
     if (jpa != null) {
       jpa.close();
     }
+    Stream.of(checks, payments).filter(Objects::nonNull).forEach(GroupedByHand::close);
   }
 
   static void require(String name, long expected, long actual) {

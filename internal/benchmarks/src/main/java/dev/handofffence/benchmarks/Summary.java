@@ -51,6 +51,8 @@ final class Summary {
                       PeerThroughput.Entrant.FENCE_BATCH.title(),
                       Library.DB_SCHEDULER.title),
                   Source.of(Workload.BATCH_PAYMENT))),
+          Row.ofSets("Full load, batch authorization and callback", Library.DB_SCHEDULER),
+          Row.ofSets("The same, with set-based SQL on both", Library.DB_SCHEDULER_SETS),
           Row.of("Default settings, slow completion callback", Scenario.SLOW_CALLBACK),
           Row.of("A request enqueues a payment", Scenario.CHECKOUT));
 
@@ -174,6 +176,12 @@ final class Summary {
       var source =
           new Source(new Section(scenario.key()), "", Library.FENCE.title, scenario.last().title);
       return new Row(situation, column, column, List.of(source));
+    }
+
+    static Row ofSets(String situation, Library peer) {
+      String prefix = Workload.SET_PAYMENT.title + " | ";
+      var source = new Source(SetPayments.SECTION, prefix, Library.FENCE.title, peer.title);
+      return new Row(situation, PAID, RATE, List.of(source));
     }
 
     Optional<String> markdown(String details) {

@@ -7,7 +7,7 @@ import java.util.Locale;
  * The workloads that the benchmarks measure. In the "Whole payment" workloads, each job authorizes
  * the charge, calls the provider and marks the order as paid. Every library runs the same
  * application SQL, except that the callback of {@link #BATCH_PAYMENT} marks several orders with one
- * statement.
+ * statement. The workloads that {@linkplain #usesSets use sets} run only in {@link SetPayments}.
  */
 enum Workload {
   PAYMENT("Whole payment", 6_000),
@@ -23,7 +23,12 @@ enum Workload {
   SPRING_HANDOFF("Handoff and send, Spring", 6_000),
   ENQUEUE("Enqueue in a transaction", 8_000),
   EMPTY("Empty jobs", 40_000),
-  FAILING("One retry, then a failure", 10_000);
+  FAILING("One retry, then a failure", 10_000),
+  SET_PAYMENT("Payment in sets", 12_000),
+  SET_DENIALS("Payment in sets, 10% denials", 12_000),
+  SET_SCOPES("Payment in sets, 1,000 scopes", 6_000),
+  SET_SPRING("Payment in sets, Spring", 12_000),
+  SET_RESTRICTED("Payment in sets, restricted role", 12_000);
 
   final String title;
   final int jobs;
@@ -47,7 +52,22 @@ enum Workload {
   }
 
   boolean usesSpring() {
-    return this == SPRING_PAYMENT || this == JPA_PAYMENT || this == SPRING_HANDOFF;
+    return this == SPRING_PAYMENT
+        || this == JPA_PAYMENT
+        || this == SPRING_HANDOFF
+        || this == SET_SPRING;
+  }
+
+  boolean usesSets() {
+    return compareTo(SET_PAYMENT) >= 0;
+  }
+
+  boolean isRestricted() {
+    return this == RESTRICTED_ROLE || this == SET_RESTRICTED;
+  }
+
+  boolean denies(int customer) {
+    return this == SET_DENIALS && customer * 37 % 100 < 10;
   }
 
   /** The JPA entities lack the distribution column. */
@@ -64,6 +84,19 @@ enum Workload {
     return switch (this) {
       case PAYMENT -> 0.42;
       case BATCH_PAYMENT -> 0.78;
+      case SET_PAYMENT -> 2.5;
+      case SET_SPRING, SET_RESTRICTED -> 2;
+      case SET_DENIALS -> 1.5;
+      case SET_SCOPES -> 1;
+      default -> 0;
+    };
+  }
+
+  /** Like {@link #minimumRatio}, relative to db-scheduler with set-based SQL. */
+  double minimumRatioToSets() {
+    return switch (this) {
+      case SET_PAYMENT -> 1.4;
+      case SET_SPRING, SET_RESTRICTED -> 1.12;
       default -> 0;
     };
   }
@@ -81,7 +114,12 @@ enum Workload {
   }
 
   int scopes() {
-    return this == MANY_SCOPES ? 1000 : 1;
+    return this == MANY_SCOPES || this == SET_SCOPES ? 1000 : 1;
+  }
+
+  /** Consecutive orders are in different scopes. For sets, a scope has different customers. */
+  int scopeOf(int order) {
+    return (usesSets() ? order + order / Shop.CUSTOMERS * 167 : order) % scopes();
   }
 
   int concurrency() {

@@ -40,7 +40,8 @@ final class WrittenRowsSql {
             DSL.val(tables.toArray(Long[]::new)))
         .fetchGroups(row -> row.get(0, String.class), row -> row.get(1, String.class))
         .forEach((table, columns) -> {
-          var asText = columns.stream().map(each -> DSL.field("{0}::text", DSL.name(each)).as(each));
+          var asText =
+              columns.stream().map(each -> DSL.field("{0}::text", DSL.name(each)).as(each));
           rows.put(table, tx.select(asText.toList()).from(table).fetchMaps());
         });
     return rows;

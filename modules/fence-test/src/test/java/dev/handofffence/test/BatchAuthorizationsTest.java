@@ -61,7 +61,8 @@ final class BatchAuthorizationsTest {
 
   List<Work<Fee, String>> mayCharge(DSLContext tx, List<Work<Fee, String>> jobs) {
     Integer[] ids = jobs.stream().map(job -> job.payload().customer()).toArray(Integer[]::new);
-    String sql = "select id from customer where id = any (?) and may_charge order by id for no key update";
+    String sql =
+        "select id from customer where id = any (?) and may_charge order by id for no key update";
     Set<Integer> active = tx.resultQuery(sql, DSL.val(ids)).fetchSet(0, Integer.class);
     return jobs.stream().filter(job -> active.contains(job.payload().customer())).toList();
   }
@@ -70,7 +71,8 @@ final class BatchAuthorizationsTest {
     int budget = tx.fetchSingle("select cents from budget for no key update").get(0, int.class);
     String[] keys = jobs.stream().map(Work::key).toArray(String[]::new);
     Integer[] cents = jobs.stream().map(job -> job.payload().cents()).toArray(Integer[]::new);
-    tx.execute("insert into reservation select * from unnest(?, ?) on conflict do nothing", keys, cents);
+    tx.execute(
+        "insert into reservation select * from unnest(?, ?) on conflict do nothing", keys, cents);
     int reserved = tx.fetchSingle("select sum(cents) from reservation").get(0, int.class);
     return reserved <= budget ? jobs : List.of();
   }
@@ -103,7 +105,11 @@ final class BatchAuthorizationsTest {
                   withinBudget(tx, jobs);
                   return hasRoom ? jobs : List.of();
                 },
-                1, 2, 3, 4, 5))
+                1,
+                2,
+                3,
+                4,
+                5))
         .hasMessageContaining("allowed fee-5, but a single call denied it");
   }
 
