@@ -133,6 +133,74 @@ COMMIT;
 
 -- HandoffExitSql.CHECK_ONLY[0]: HandoffExitSql.SHORT_CHECK
 
+-- HandoffExitSql.CHECK_SHARED[0]
+select (
+  durable.stop_handoff(reason := coalesce(
+    case
+      when cast(
+        pg_catalog.pg_current_xact_id()
+        as varchar
+      ) <> :transaction_id then 'TRANSACTION_ENDED'
+      when coalesce(
+        pg_catalog.current_setting('durable.scopes', true),
+        ''
+      ) not in (
+        :scopes, :plain_scopes
+      ) then 'SCOPES_CHANGED'
+      when current_user <> :user then 'ROLE_CHANGED'
+      when pg_catalog.current_setting('transaction_read_only') <> 'off' then 'ACCESS_MODE_CHANGED'
+      when coalesce(
+        pg_catalog.current_setting('durable.handoff', true),
+        ''
+      ) <> :mark then 'SAVEPOINT_ROLLED_BACK'
+    end,
+    case
+      when pg_catalog.clock_timestamp() >= (pg_catalog.now() + interval '100 milliseconds') then (
+        select max(durable.expired_limit(
+          job_scope := :scope_key,
+          job := job.id
+        ))
+        from unnest((select cast(
+          :job_id
+          as uuid[]
+        )), (select cast(
+          :job_generation
+          as int[]
+        ))) as job (id, generation)
+      )
+    end
+  )) is null
+  and pg_catalog.set_config(
+    'durable.scopes',
+    :prior_scopes,
+    (
+      :had_scopes
+      or coalesce(
+        pg_catalog.current_setting('durable.scopes', true),
+        ''
+      ) = :scopes
+    )
+  ) is not null
+  and case
+    when pg_catalog.current_setting('search_path') = :search_path then ''
+    else pg_catalog.set_config(
+      'search_path',
+      :search_path,
+      (pg_catalog.set_config('search_path', null, true) <> :search_path)
+    )
+  end is not null
+  and (case
+    when pg_catalog.current_setting('synchronous_commit') in (
+      'on', 'remote_apply'
+    ) then ''
+    else pg_catalog.set_config('synchronous_commit', 'on', true)
+  end || pg_catalog.set_config('client_min_messages', 'warning', true)) is not null
+);
+
+-- HandoffExitSql.CHECK_SHARED_AND_COMMIT[0]: HandoffExitSql.CHECK_SHARED[0]
+-- HandoffExitSql.CHECK_SHARED_AND_COMMIT[1]
+COMMIT;
+
 -- HandoffExitSql.READ_ACCESS_MODE
 select (pg_catalog.current_setting('transaction_read_only') = 'on') as is_read_only;
 

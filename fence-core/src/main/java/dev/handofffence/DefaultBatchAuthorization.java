@@ -2,9 +2,7 @@ package dev.handofffence;
 
 import static java.util.Objects.requireNonNull;
 
-import dev.handofffence.internal.facade.StoreQueue;
 import dev.handofffence.internal.validation.Arguments;
-import dev.handofffence.store.DurableSql;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -56,19 +54,8 @@ record DefaultBatchAuthorization<P, T, R>(
   public void rehearse(
       WorkQueue queue, List<Work<P, R>> jobs, BiConsumer<DSLContext, Map<Work<P, R>, ?>> inspection)
       throws Exception {
-    var context = ((StoreQueue) queue.unwrap()).context();
-    String scope = jobs.getFirst().scope();
-    try (AutoCloseable _ = context.scopeBinder().bind(scope)) {
-      context
-          .transactions()
-          .inNewTransaction(tx -> {
-            DurableSql.setScope(tx, scope);
-            Map<Work<P, R>, T> allowed = allowed(tx.dsl(), jobs);
-            context.transactions().flush(tx);
-            inspection.accept(tx.dsl(), allowed);
-            return allowed;
-          });
-    }
+    DefaultWorkDefinition.rehearse(
+        queue, jobs.getFirst().scope(), tx -> allowed(tx, jobs), inspection);
   }
 
   Optional<T> alone(DSLContext tx, Work<P, R> job) {
