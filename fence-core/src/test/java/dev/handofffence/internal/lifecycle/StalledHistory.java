@@ -3,6 +3,7 @@ package dev.handofffence.internal.lifecycle;
 import static java.util.stream.Collectors.joining;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -48,6 +49,7 @@ final class StalledHistory {
   private final Map<String, String> books = new LinkedHashMap<>();
 
   private final TreeMap<Integer, Map<String, String>> oldBooks = new TreeMap<>();
+  private final Map<Scenario, String> effects = new HashMap<>();
   private Scenario job;
   private int minute;
   private @Nullable String lastOperation;
@@ -84,7 +86,7 @@ final class StalledHistory {
 
   /** Whether the job says "no" beside a payment that is paid or pending, or "yes" without one. */
   boolean isWrong() {
-    return switch (job.answer("reads")) {
+    return switch (reads()) {
       case "no" -> hasLiveOperation();
       case "yes" -> !books.containsValue(PAID);
       default -> false;
@@ -93,8 +95,13 @@ final class StalledHistory {
 
   /** Whether the job has ended although one of its workers had stalled. */
   boolean hasEndedAfterStall() {
-    return !job.answer("reads").equals("unknown")
+    return !reads().equals("unknown")
         && attempts.stream().anyMatch(each -> each.hasExpired && each.hasReported);
+  }
+
+  /** Returns the effect that a reader sees. Most steps leave the job as it is. */
+  private String reads() {
+    return effects.computeIfAbsent(job, it -> it.answer("reads"));
   }
 
   private static void when(boolean condition, Runnable action) {
