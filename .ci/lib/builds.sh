@@ -29,6 +29,18 @@ maven() {
   try_maven "$@" || fail "A build failed."
 }
 
+# Builds the previous library in the directory $previous. $previous_option gives its class path to the tests.
+build_previous_release() {
+  need git
+  previous=$work/previous
+  mkdir "$previous"
+  git -C "$(git -C "$run" rev-parse --show-toplevel)" archive "$previous_release" | tar -x -C "$previous" ||
+    fail "The commit $previous_release is missing. In a shallow clone, run 'git fetch --unshallow'."
+  maven -f "$previous" -pl :fence-core -am compile \
+    org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath -Dmdep.outputFile=target/dependencies
+  previous_option=-Dfence.rail.previous=$previous/fence-core/target/classes:$(cat "$previous/fence-core/target/dependencies")
+}
+
 # These two also keep what Maven prints, for require_output.
 maven_with_output() {
   local status=0

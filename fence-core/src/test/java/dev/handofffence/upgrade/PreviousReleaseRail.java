@@ -2,7 +2,6 @@ package dev.handofffence.upgrade;
 
 import static dev.handofffence.WorkState.SUSPENDED;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -12,13 +11,13 @@ import dev.handofffence.Work;
 import dev.handofffence.WorkState;
 import dev.handofffence.fixture.ChildJvm;
 import dev.handofffence.fixture.DurableDatabase;
+import dev.handofffence.fixture.PreviousLibrary;
 import dev.handofffence.operator.Settlement;
 import dev.handofffence.operator.SettlementLine;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkView;
 import dev.handofffence.testing.PostgresCluster;
 import dev.handofffence.worker.Worker;
-import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -29,7 +28,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -46,10 +44,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Runs the real library of the previous release. Run with {@code .ci/check upgrade}, which builds
- * it and names its class path in the property {@code fence.rail.previous}.
- */
+/** Runs the real library of the previous release. Run with {@code .ci/check upgrade}. */
 @Timeout(900)
 class PreviousReleaseRail {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
@@ -74,7 +69,7 @@ class PreviousReleaseRail {
   @ValueSource(booleans = {false, true})
   void rollingUpgradeAndRollback_payEachOrderOnce(boolean isEncrypted) {
     String encrypted = String.valueOf(isEncrypted);
-    try (ChildJvm old = previous(ShopServer.class, url, encrypted, "true")) {
+    try (ChildJvm old = PreviousLibrary.start(ShopServer.class, url, encrypted, "true")) {
       assertThat(old.next()).isEqualTo("paying");
       int oldVersion = count("SELECT schema_version FROM durable.store");
 
@@ -85,7 +80,8 @@ class PreviousReleaseRail {
         stop(old);
         awaitPayments();
 
-        try (ChildJvm rolledBack = previous(ShopServer.class, url, encrypted, "false")) {
+        try (ChildJvm rolledBack =
+            PreviousLibrary.start(ShopServer.class, url, encrypted, "false")) {
           assertThat(rolledBack.next()).isEqualTo("paying");
           awaitPayments();
           stop(upgraded);
@@ -173,7 +169,8 @@ class PreviousReleaseRail {
   private void take(Library library, Shop shop, String... steps) {
     String list = String.join(",", steps);
     switch (library) {
-      case PREVIOUS -> assertThat(linesOf(previous(ShopSteps.class, url, list))).isEmpty();
+      case PREVIOUS ->
+          assertThat(linesOf(PreviousLibrary.start(ShopSteps.class, url, list))).isEmpty();
       case CURRENT -> ShopSteps.take(shop, list);
     }
   }
@@ -182,7 +179,7 @@ class PreviousReleaseRail {
   @ValueSource(booleans = {false, true})
   void storeOfThePreviousLibrary_readsTheSame(boolean isEncrypted) throws IOException {
     List<String> description =
-        linesOf(previous(ShopHistory.class, url, String.valueOf(isEncrypted)));
+        linesOf(PreviousLibrary.start(ShopHistory.class, url, String.valueOf(isEncrypted)));
     save(isEncrypted ? "encrypted" : "plain", description);
 
     Shop.store(url).deploy();
@@ -195,9 +192,9 @@ class PreviousReleaseRail {
   /** Flyway needs Jackson 3, so the store is created by a process of its own. */
   @Test
   void payrollThatJackson2HasWritten_readsTheSame() throws IOException {
-    assertThat(linesOf(previous(Shop.class, url, "true"))).isEmpty();
-    String withoutJackson3 = without(previousClassPath(), ".*tools.jackson.*");
-    List<String> description = linesOf(ChildJvm.startOn(withoutJackson3, Payroll.class, url));
+    assertThat(linesOf(PreviousLibrary.start(Shop.class, url, "true"))).isEmpty();
+    List<String> description =
+        linesOf(PreviousLibrary.startWithout(".*tools.jackson.*", Payroll.class, url));
     save("payroll", description);
 
     Shop.store(url).deploy();
@@ -243,7 +240,7 @@ class PreviousReleaseRail {
           SET reconcile_at = reconcile_at - interval '1 day', quiet_since = quiet_since - interval '1 day'
           """);
 
-      assertThat(linesOf(previous(AcceptedOrders.class, url)))
+      assertThat(linesOf(PreviousLibrary.start(AcceptedOrders.class, url)))
           .containsExactly(
               "12 pending, 4 lookups, 0 sends",
               "waiting [UNKNOWN]",
@@ -297,25 +294,5 @@ class PreviousReleaseRail {
     try (process) {
       return Stream.generate(process::next).takeWhile(line -> !line.equals("end")).toList();
     }
-  }
-
-  private static ChildJvm previous(Class<?> main, String... arguments) {
-    return ChildJvm.startOn(previousClassPath(), main, arguments);
-  }
-
-  /** Leaves this library out, so that the previous one does not find the new migrations. */
-  private static String previousClassPath() {
-    return Objects.requireNonNull(
-            System.getProperty("fence.rail.previous"), "Run .ci/check upgrade")
-        + File.pathSeparator
-        + without(
-            System.getProperty("java.class.path"),
-            ".*fence-(core|generated).target.*(\\.jar|(?<!-)classes)");
-  }
-
-  private static String without(String classPath, String entryPattern) {
-    return Stream.of(classPath.split(File.pathSeparator, -1))
-        .filter(entry -> !entry.matches(entryPattern))
-        .collect(joining(File.pathSeparator));
   }
 }

@@ -89,19 +89,26 @@ final class Chaos {
    */
   String run(Duration duration, Runnable check) {
     startWorkers();
-    fleet.awaitStart();
     long endsAt = System.nanoTime() + duration.toNanos();
     do {
       for (FaultType fault : round()) {
-        fleet.resumeDue();
-        check.run();
-        injectAndMeasure(fault);
         Retries.pause(100 + random.nextInt(500));
+        awaitWorkers(check);
+        injectAndMeasure(fault);
       }
     } while (System.nanoTime() - endsAt < 0);
     return injected.entrySet().stream()
         .map(e -> "%s %s".formatted(e.getKey(), format(e.getValue())))
         .collect(Collectors.joining(", "));
+  }
+
+  /** Waits for all workers but one. On a slow machine, most would be killed before they work. */
+  private void awaitWorkers(Runnable check) {
+    do {
+      Retries.pause(20);
+      fleet.resumeDue();
+      check.run();
+    } while (fleet.starting() > 1);
   }
 
   private void startWorkers() {

@@ -25,7 +25,7 @@ import org.jooq.DSLContext;
  */
 record ErraticBatch(ErraticExecutor single) {
 
-  private static final int MAX_SIZE = 6;
+  static final int MAX_SIZE = 6;
 
   WorkDefinition<String, String> definition() {
     return Declarations.withReconciler(
@@ -37,7 +37,7 @@ record ErraticBatch(ErraticExecutor single) {
   }
 
   /** Returns when the attempt began. It never denies a second handoff, so the library must. */
-  private Optional<String> authorize(DSLContext tx, Work<String, String> job) {
+  Optional<String> authorize(DSLContext tx, Work<String, String> job) {
     var work = (WorkContext<String, String>) job;
     ProviderClient provider = single.provider();
     return tx.connectionResult(connection -> {
@@ -70,7 +70,7 @@ record ErraticBatch(ErraticExecutor single) {
     return answers::get;
   }
 
-  private SplittableRandom randomOf(String times) {
+  SplittableRandom randomOf(String times) {
     return new SplittableRandom(single.seed() ^ times.hashCode());
   }
 }

@@ -1,6 +1,7 @@
 package dev.handofffence.internal.soak;
 
 import dev.handofffence.fixture.ChildJvm;
+import dev.handofffence.fixture.PreviousLibrary;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.testing.PostgresServer;
 import dev.handofffence.testing.WireFault;
@@ -10,10 +11,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 
 /**
  * The worker processes of the soak test. Each connects to PostgreSQL through a proxy that can reset
- * or stall its connections.
+ * or stall its connections. Every third one runs the library of the previous release.
  */
 final class Fleet implements AutoCloseable {
 
@@ -22,6 +25,7 @@ final class Fleet implements AutoCloseable {
   private final Random random;
   private final List<Worker> workers = new ArrayList<>();
   private final List<Pause> pauses = new ArrayList<>();
+  private int started;
 
   Fleet(SoakContext context, PostgresServer server, long seed) {
     this.context = context;
@@ -29,7 +33,7 @@ final class Fleet implements AutoCloseable {
     this.random = new Random(seed);
   }
 
-  private record Worker(UUID id, ChildJvm process, WireProxy proxy) {
+  private record Worker(UUID id, ChildJvm process, WireProxy proxy, Future<String> greeting) {
 
     void kill() {
       process.kill();
@@ -52,25 +56,34 @@ final class Fleet implements AutoCloseable {
     }
   }
 
-  /** Waits until all workers have started. */
-  void awaitStart() {
-    workers.forEach(worker -> worker.process().next());
+  /** Returns the number of workers whose process is still starting. */
+  long starting() {
+    return workers.stream().filter(worker -> !worker.greeting().isDone()).count();
   }
 
   private Worker worker(StoreIdentity store, int deployment) {
     WireProxy proxy = server.proxy();
     UUID id = UUID.randomUUID();
+    boolean isPreviousRelease = ++started % 3 == 0;
+    String[] arguments = {
+      "jdbc:postgresql://127.0.0.1:" + proxy.port() + "/" + context.database.name(),
+      store.storeId().toString(),
+      store.epoch().toString(),
+      Integer.toString(context.provider.port()),
+      id.toString(),
+      Long.toString(random.nextLong()),
+      Integer.toString(deployment),
+      Boolean.toString(isPreviousRelease)
+    };
     ChildJvm process =
-        ChildJvm.start(
-            SoakWorker.class,
-            "jdbc:postgresql://127.0.0.1:" + proxy.port() + "/" + context.database.name(),
-            store.storeId().toString(),
-            store.epoch().toString(),
-            Integer.toString(context.provider.port()),
-            id.toString(),
-            Long.toString(random.nextLong()),
-            Integer.toString(deployment));
-    return new Worker(id, process, proxy);
+        isPreviousRelease
+            ? PreviousLibrary.start(SoakWorker.class, arguments)
+            : ChildJvm.start(SoakWorker.class, arguments);
+    return new Worker(
+        id,
+        process,
+        proxy,
+        CompletableFuture.supplyAsync(process::next, Thread::startVirtualThread));
   }
 
   /** Returns whether the worker's process is alive. */

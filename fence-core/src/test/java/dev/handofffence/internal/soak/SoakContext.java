@@ -35,6 +35,7 @@ final class SoakContext implements AutoCloseable {
   final DurableDatabase database;
   final Observations observations = new Observations();
   final Provider provider;
+  final SoakBank bank;
   final List<String> scopes = new CopyOnWriteArrayList<>();
   final List<EnqueuedJob> enqueuedJobs = new CopyOnWriteArrayList<>();
   private final HikariDataSource operatorPool;
@@ -46,9 +47,10 @@ final class SoakContext implements AutoCloseable {
   /** An enqueued job and its scope. */
   record EnqueuedJob(String scope, UUID work) {}
 
-  SoakContext(DurableDatabase database) {
+  SoakContext(DurableDatabase database, long seed) {
     this.database = database;
     this.provider = Provider.start(observations, database);
+    this.bank = new SoakBank(provider, seed);
     this.store = identityOf(database);
     this.operatorPool = SoakWorker.pool(database.operator(), 2);
     this.runtimePool = SoakWorker.pool(database.runtime(), 2);

@@ -10,12 +10,13 @@ import dev.handofffence.fixture.Declarations;
 import dev.handofffence.internal.codec.PayloadCodecs;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 
 /**
- * Defines the soak test's contracts: one per provider safety and one for batches, with short leases
- * and retry delays. Each simulated deployment changes the retry policy and lease duration, and
- * writes payloads that earlier deployments cannot decode.
+ * Defines the soak test's contracts: one per provider safety and three for batches, with short
+ * leases and retry delays. Each simulated deployment changes the retry policy and lease duration,
+ * and writes payloads that earlier deployments cannot decode.
  */
 final class SoakContracts {
 
@@ -26,10 +27,21 @@ final class SoakContracts {
 
   static final String BATCH = "soak.batch";
 
+  /** Its bank lists the refusal of a copy together with the outcome of the original. */
+  static final String FILE = "soak.file";
+
+  /**
+   * Its bank refuses a copy before it pays the original. Workers of the previous release do not run
+   * it, because they end a job with its first decline.
+   */
+  static final String COPY_FIRST = "soak.copy-first";
+
+  static final List<String> BATCHES = List.of(BATCH, FILE, COPY_FIRST);
+
   private SoakContracts() {}
 
-  static WorkContract<String, String> batchContract(int deployment) {
-    return contract(BATCH, ProviderSafety.RECONCILE_BEFORE_RETRY, deployment)
+  static WorkContract<String, String> batchContract(String name, int deployment) {
+    return contract(name, ProviderSafety.RECONCILE_BEFORE_RETRY, deployment)
         .sendTimeLimit(Duration.ofSeconds(2));
   }
 

@@ -16,10 +16,12 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
+import java.util.function.Function;
 import javax.sql.DataSource;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
@@ -39,6 +41,7 @@ final class SoakWorker {
   private final ProviderClient provider;
   private final long seed;
   private final int deployment;
+  private final boolean isPreviousRelease;
   private final WorkerFaults faults;
 
   private SoakWorker(String[] arguments) {
@@ -47,12 +50,14 @@ final class SoakWorker {
     this.provider = new ProviderClient(Integer.parseInt(arguments[3]));
     this.seed = Long.parseLong(arguments[5]);
     this.deployment = Integer.parseInt(arguments[6]);
+    this.isPreviousRelease = Boolean.parseBoolean(arguments[7]);
     this.faults = new WorkerFaults(seed);
   }
 
   /**
-   * Arguments: URL, store id, epoch, port of the provider, worker id, random seed, and deployment
-   * (the version number of the simulated application).
+   * Arguments: URL, store id, epoch, port of the provider, worker id, random seed, deployment (the
+   * version number of the simulated application), and whether the library on the class path is that
+   * of the previous release.
    */
   public static void main(String[] arguments) throws InterruptedException {
     CountDownLatch stopRequested = new CountDownLatch(1);
@@ -80,14 +85,29 @@ final class SoakWorker {
             .storeId(store.storeId())
             .epoch(store.epoch())
             .build();
-    var ofBatches =
-        new ErraticExecutor(
-            SoakContracts.batchContract(deployment), application, provider, faults, seed);
+    Function<String, ErraticBatch> batch =
+        name ->
+            new ErraticBatch(
+                new ErraticExecutor(
+                    SoakContracts.batchContract(name, deployment),
+                    application,
+                    provider,
+                    faults,
+                    seed));
+    List<String> files =
+        isPreviousRelease
+            ? List.of(SoakContracts.FILE)
+            : List.of(SoakContracts.FILE, SoakContracts.COPY_FIRST);
     return Worker.builder(queue)
         .dispatcher(faults.withFaults(connections(DurableDatabase.DISPATCHER)))
         .threadPool(faults.withFaults(Executors.newCachedThreadPool()))
         .concurrency(CONCURRENCY)
-        .register(new ErraticBatch(ofBatches).definition())
+        .register(batch.apply(SoakContracts.BATCH).definition())
+        .register(
+            files.stream()
+                .map(batch)
+                .map(each -> new ErraticFile(each).definition(isPreviousRelease))
+                .toArray(WorkDefinition<?, ?>[]::new))
         .register(
             Arrays.stream(ProviderSafety.values())
                 .map(safety -> SoakContracts.testContract(safety, deployment))

@@ -64,8 +64,8 @@ final class Traffic {
   static void endCooldownOfBatches(SoakContext context) {
     Retries.retry(() -> {
       context.database.execute(
-          "UPDATE durable.provider_state SET open_until = now() WHERE open_until > now() AND provider = '%s'"
-              .formatted(SoakContracts.BATCH));
+          "UPDATE durable.provider_state SET open_until = now() WHERE open_until > now() AND provider = ANY ('{%s}')"
+              .formatted(String.join(",", SoakContracts.BATCHES)));
       return true;
     });
   }
@@ -92,10 +92,11 @@ final class Traffic {
   }
 
   private WorkContract<String, String> contract() {
-    int kind = random.nextInt(SAFETIES.size() + 1);
+    int kind = random.nextInt(SAFETIES.size() + SoakContracts.BATCHES.size());
     return kind < SAFETIES.size()
         ? SoakContracts.testContract(SAFETIES.get(kind), context.deployment())
-        : SoakContracts.batchContract(context.deployment());
+        : SoakContracts.batchContract(
+            SoakContracts.BATCHES.get(kind - SAFETIES.size()), context.deployment());
   }
 
   private WorkRequest<String, String> request() {
