@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jooq.DSLContext;
 
 /** The arguments of {@code authorizeBatch} or {@code authorizeBatchWith}. */
@@ -52,10 +53,11 @@ record DefaultBatchAuthorization<P, T, R>(
 
   @Override
   public void rehearse(
-      WorkQueue queue, List<Work<P, R>> jobs, BiConsumer<DSLContext, Map<Work<P, R>, ?>> inspection)
+      WorkQueue queue,
+      List<Work<P, R>> jobs,
+      BiConsumer<DSLContext, Supplier<Map<Work<P, R>, ?>>> body)
       throws Exception {
-    DefaultWorkDefinition.rehearse(
-        queue, jobs.getFirst().scope(), tx -> allowed(tx, jobs), inspection);
+    DefaultWorkDefinition.rehearse(queue, jobs.getFirst().scope(), tx -> allowed(tx, jobs), body);
   }
 
   Optional<T> alone(DSLContext tx, Work<P, R> job) {

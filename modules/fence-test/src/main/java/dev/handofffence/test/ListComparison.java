@@ -6,6 +6,7 @@ import dev.handofffence.DefinitionParts.BatchAuthorization;
 import dev.handofffence.Work;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkQueue;
+import dev.handofffence.store.DurableSql;
 import java.io.Serial;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -103,7 +104,9 @@ final class ListComparison<P, R> {
       authorization.rehearse(
           queue,
           jobs,
-          (tx, allowed) -> {
+          (tx, authorize) -> {
+            DurableSql.setScope(tx.configuration(), jobs.getFirst().scope());
+            Map<?, ?> allowed = authorize.get();
             tables.addAll(WrittenRowsSql.tables(tx));
             call.set(new Call(allowed, WrittenRowsSql.rows(tx, tables)));
             if (!commits) {
