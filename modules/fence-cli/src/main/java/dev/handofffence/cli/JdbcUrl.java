@@ -39,15 +39,6 @@ record JdbcUrl(String address, Map<String, String> parameters) {
     return get(PGProperty.PG_HOST).orElse("").contains(",");
   }
 
-  /**
-   * Whether an application with this URL never gets past a silent first server. The driver shares
-   * one connect timeout among all servers, so it must try them in random order.
-   */
-  boolean staysOnASilentServer() {
-    return hasSeveralServers()
-        && !Boolean.parseBoolean(get(PGProperty.LOAD_BALANCE_HOSTS).orElse("false"));
-  }
-
   /** Returns the URL with which an application finds the primary after a failover. */
   JdbcUrl forApplication() {
     return hasSeveralServers()
