@@ -2,7 +2,6 @@ package dev.handofffence.operator;
 
 import dev.handofffence.Provisional;
 import dev.handofffence.WorkState;
-import dev.handofffence.tools.WorkStatistics;
 
 /**
  * The state of a job as the console and the CLI present it. It is derived from the stored {@link
@@ -12,7 +11,10 @@ import dev.handofffence.tools.WorkStatistics;
  * learn whether the effect has happened, use {@link WorkView#effect}.
  */
 public enum DisplayStatus {
-  /** Waiting for a start time that was set by a delay, {@code runAt}, reschedule or snooze. */
+  /**
+   * Waiting for a start time that was set by a delay, {@code runAt}, reschedule, snooze or
+   * throttled attempt.
+   */
   SCHEDULED(WorkState.READY),
   /** Waiting for an earlier job with the same ordering key to finish. */
   BLOCKED(WorkState.READY),
@@ -58,9 +60,9 @@ public enum DisplayStatus {
     return !state.isTerminal() && this != NEEDS_DECISION;
   }
 
-  /** {@return whether jobs with this status count toward the {@link WorkStatistics#backlog}} */
+  /** {@return whether jobs with this status need only a worker, once they are due} */
   @Provisional
-  public boolean isInBacklog() {
+  public boolean isWaitingForWorker() {
     return this == QUEUED || this == RETRYING || this == CHECKING;
   }
 }

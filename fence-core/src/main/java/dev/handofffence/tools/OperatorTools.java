@@ -52,6 +52,26 @@ public interface OperatorTools {
   WorkStatistics statistics(WorkStatistics.Period period, String contract);
 
   /**
+   * Finds the same jobs as a search for those that have failed since a time, at a small part of its
+   * cost.
+   *
+   * @param since the start of the period
+   * @param limit the maximum number of jobs, from 1 to 1,000
+   * @return the failed jobs of all contracts
+   */
+  RecentFailures failures(Instant since, int limit);
+
+  /**
+   * Like {@link #failures(Instant, int)}, for one contract.
+   *
+   * @param since the start of the period
+   * @param contract the contract name
+   * @param limit the maximum number of jobs, from 1 to 1,000
+   * @return its failed jobs
+   */
+  RecentFailures failures(Instant since, String contract, int limit);
+
+  /**
    * Reads a job again, with its attempts, outcomes and history.
    *
    * @param job a job from {@link WorkOperator#find} or {@link WorkOperator#list}

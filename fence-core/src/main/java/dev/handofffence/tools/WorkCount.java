@@ -60,6 +60,17 @@ public interface WorkCount {
    */
   Duration failingFor();
 
+  /**
+   * {@return whether the jobs count toward the {@link WorkStatistics#backlog}} Those are the
+   * queued, retrying, checking and blocked jobs, and the scheduled ones that wait for another
+   * attempt, as after a throttled one.
+   */
+  default boolean isInBacklog() {
+    return status().isWaitingForWorker()
+        || status() == DisplayStatus.BLOCKED
+        || (status() == DisplayStatus.SCHEDULED && code().isPresent());
+  }
+
   /** {@return the state of the jobs} */
   default WorkState state() {
     return status().state();

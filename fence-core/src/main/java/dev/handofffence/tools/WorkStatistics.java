@@ -11,9 +11,9 @@ import java.util.Optional;
 import java.util.function.ToLongFunction;
 
 /**
- * Recent throughput, failures and backlog in all scopes. The backlog consists of queued jobs, which
- * are due but not yet claimed, retrying jobs, which are waiting for another attempt, and checking
- * jobs, which are waiting for a lookup. Times are by the database clock.
+ * Recent throughput, failures and backlog in all scopes. The {@linkplain WorkCount#isInBacklog
+ * backlog} consists of the jobs whose start time has come, and that wait for an attempt or a
+ * lookup. Times are by the database clock.
  *
  * <p>Workers report attempts with their heartbeat, so the numbers lag by one heartbeat interval,
  * and a crashed worker's last attempts are missing. Use them for monitoring, not for accounting.
@@ -78,18 +78,18 @@ public interface WorkStatistics {
    */
   Optional<Long> earlierBacklog();
 
+  /** {@return the start of the minute in which {@link #earlierBacklog} was measured} */
+  Optional<Instant> earlierBacklogAt();
+
   /** {@return the names of all stored contracts, sorted} */
   List<String> contracts();
 
   /** {@return when a purge last ran to its end; empty if none has} */
   Optional<Instant> purgedAt();
 
-  /** {@return the current number of queued, retrying and checking jobs} */
+  /** {@return the current number of jobs {@linkplain WorkCount#isInBacklog in the backlog}} */
   default long backlog() {
-    return unfinished().stream()
-        .filter(each -> each.status().isInBacklog())
-        .mapToLong(WorkCount::count)
-        .sum();
+    return unfinished().stream().filter(WorkCount::isInBacklog).mapToLong(WorkCount::count).sum();
   }
 
   /** {@return how {@link #backlog} compares with {@link #earlierBacklog}, if known} */
@@ -179,6 +179,12 @@ public interface WorkStatistics {
 
     /** {@return when an attempt was last declined} */
     Optional<Instant> lastDeclineAt();
+
+    /**
+     * {@return how many attempts are known to have been declined since the last success} The number
+     * can lack the declines of the first two minutes, if their code had also occurred before.
+     */
+    long consecutiveDeclines();
   }
 
   /** The period that statistics cover. */

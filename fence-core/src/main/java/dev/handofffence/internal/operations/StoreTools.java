@@ -7,6 +7,7 @@ import dev.handofffence.internal.operations.command.StoreConflictGroups;
 import dev.handofffence.internal.operations.query.ChainViewSql;
 import dev.handofffence.internal.operations.query.CountSql;
 import dev.handofffence.internal.operations.query.DescriptionSql;
+import dev.handofffence.internal.operations.query.FailureSql;
 import dev.handofffence.internal.operations.query.HistoryExport;
 import dev.handofffence.internal.operations.query.OperatorContext;
 import dev.handofffence.internal.operations.query.RecordedCommandSql;
@@ -28,6 +29,7 @@ import dev.handofffence.tools.ChainView;
 import dev.handofffence.tools.ConflictGroups;
 import dev.handofffence.tools.NextStep;
 import dev.handofffence.tools.OperatorTools;
+import dev.handofffence.tools.RecentFailures;
 import dev.handofffence.tools.RecordedCommand;
 import dev.handofffence.tools.ScopeView;
 import dev.handofffence.tools.WorkContent;
@@ -70,6 +72,16 @@ final class StoreTools implements OperatorTools {
     Binds binds = StatisticsSql.binds(Objects.requireNonNull(period, "period"), contract);
     context.verifyStore();
     return StatisticsSql.read(context.query(StatisticsSql.READ, binds), period, contract);
+  }
+
+  @Override
+  public RecentFailures failures(Instant since, int limit) {
+    return FailureSql.read(context, WorkFilter.all().changedSince(since), limit);
+  }
+
+  @Override
+  public RecentFailures failures(Instant since, String contract, int limit) {
+    return FailureSql.read(context, WorkFilter.all().changedSince(since).contract(contract), limit);
   }
 
   @Override

@@ -5,7 +5,9 @@ import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.toList;
 
 import dev.handofffence.operator.DisplayStatus;
-import dev.handofffence.operator.WorkView;
+import dev.handofffence.tools.OperatorTools;
+import dev.handofffence.tools.RecentFailures;
+import dev.handofffence.tools.RecentFailures.Job;
 import dev.handofffence.tools.WorkStatistics.LatestAttempts;
 import dev.handofffence.tools.WorkStatistics.Period;
 import java.time.Instant;
@@ -22,18 +24,18 @@ import java.util.TreeMap;
 final class FailedJobs {
 
   /** The thresholds of {@code FenceJobsFailing} in {@code prometheus-alerts.yml}. */
-  private static final int MIN_FAILURES = 6;
+  static final int MIN_FAILURES = 6;
 
   private static final double MAX_SHARE = 0.9;
 
   /** The overview reloads itself, and no index counts the jobs that failed in a period. */
-  private static final int MAX_COUNTED = 500;
+  private static final int MAX_COUNTED = 1_000;
 
   private final PageContext context;
   private final Urgency urgency;
   private final Period period;
   private final SearchCriteria criteria;
-  private final Matches failed;
+  private final RecentFailures failed;
 
   /** An empty contract name selects all contracts. */
   FailedJobs(PageContext context, Urgency urgency, Period period, String contract) {
@@ -44,14 +46,19 @@ final class FailedJobs {
         SearchCriteria.of(contract, DisplayStatus.FAILED, "")
             .with(SearchCriteria.CONTRACT, contract)
             .with(SearchCriteria.SINCE, Labels.lower(period));
-    this.failed = Matches.of(context, criteria.conditions(context), MAX_COUNTED);
+    Instant since = criteria.conditions(context).changedSince().orElseThrow();
+    OperatorTools tools = context.operator().tools();
+    this.failed =
+        contract.isEmpty()
+            ? tools.failures(since, MAX_COUNTED)
+            : tools.failures(since, contract, MAX_COUNTED);
   }
 
   Html tile() {
     return Html.of(
         "<li><a href=\"{}\"><b>{}</b> Failed, last {}</a></li>\n",
         context.path(criteria.url(context, "/work")),
-        failed.count(),
+        Labels.count(failed.jobs().size(), failed.isWhole()),
         Labels.lower(period));
   }
 
@@ -59,7 +66,7 @@ final class FailedJobs {
   List<Html> warnings() {
     List<Html> warnings = new ArrayList<>();
     failed.jobs().stream()
-        .collect(groupingBy(WorkView::contract, TreeMap::new, toList()))
+        .collect(groupingBy(Job::contract, TreeMap::new, toList()))
         .forEach((name, jobs) ->
             urgency
                 .latest(name)
@@ -69,14 +76,14 @@ final class FailedJobs {
     return warnings;
   }
 
-  private Optional<Html> finding(String name, List<WorkView> jobs, LatestAttempts latest) {
+  private Optional<Html> finding(String name, List<Job> jobs, LatestAttempts latest) {
     // Workers report attempts with their heartbeat, so a success among newer jobs is not known yet.
     Instant lastDecline = latest.lastDeclineAt().orElse(Instant.EPOCH);
-    List<WorkView> reported =
-        jobs.stream().filter(job -> job.changedAt().isBefore(lastDecline.plusSeconds(1))).toList();
+    List<Job> reported =
+        jobs.stream().filter(job -> job.failedAt().isBefore(lastDecline.plusSeconds(1))).toList();
     Instant lastSuccess = latest.lastSuccessAt().orElse(Instant.EPOCH);
-    List<WorkView> streak =
-        reported.stream().filter(job -> job.changedAt().isAfter(lastSuccess)).toList();
+    List<Job> streak =
+        reported.stream().filter(job -> job.failedAt().isAfter(lastSuccess)).toList();
     if (streak.size() >= MIN_FAILURES && lastDecline.isAfter(lastSuccess)) {
       return Optional.of(
           Html.of("The latest <b>{}</b> jobs have all failed{}.", name, cause(streak)));
@@ -91,19 +98,19 @@ final class FailedJobs {
   }
 
   /** The statistics of attempts miss jobs that, for example, reach their deadline in the queue. */
-  private Optional<Html> neverTried(String name, List<WorkView> jobs) {
+  private Optional<Html> neverTried(String name, List<Job> jobs) {
     Instant lastSuccess =
         urgency.latest(name).flatMap(LatestAttempts::lastSuccessAt).orElse(Instant.EPOCH);
-    List<WorkView> untried =
+    List<Job> untried =
         jobs.stream()
-            .filter(job -> job.lastAttempt() == 0 && job.changedAt().isAfter(lastSuccess))
+            .filter(job -> !job.hasAttempt() && job.failedAt().isAfter(lastSuccess))
             .toList();
     return Optional.of(
             Html.of("Jobs of <b>{}</b> have failed without an attempt{}.", name, cause(untried)))
         .filter(_ -> untried.size() >= MIN_FAILURES);
   }
 
-  private static Optional<Html> cause(List<WorkView> jobs) {
+  private static Optional<Html> cause(List<Job> jobs) {
     return jobs.stream()
         .flatMap(job -> job.code().stream())
         .collect(groupingBy(code -> code, counting()))
@@ -113,13 +120,13 @@ final class FailedJobs {
         .map(code -> Html.of(", most often with {}", Labels.code(code.getKey())));
   }
 
-  private Html warning(String name, List<WorkView> jobs, Html finding) {
+  private Html warning(String name, List<Job> jobs, Html finding) {
     return Html.of(
         "<p class=\"notice caution\">{} {}</p>\n",
         finding,
         context.link(
             criteria.with(SearchCriteria.CONTRACT, name).url(context, "/work"),
-            new Matches(jobs, failed.isWhole()).count()
+            Labels.count(jobs.size(), failed.isWhole())
                 + " failed in the last "
                 + Labels.lower(period)));
   }

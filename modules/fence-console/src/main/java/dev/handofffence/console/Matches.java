@@ -17,8 +17,7 @@ record Matches(List<WorkView> jobs, boolean isWhole) {
     return new Matches(found.jobs(), found.next().isEmpty());
   }
 
-  /** Formats the number of jobs, followed by a plus sign if there may be more. */
   String count() {
-    return Labels.count(jobs.size()) + (isWhole ? "" : "+");
+    return Labels.count(jobs.size(), isWhole);
   }
 }

@@ -9,6 +9,7 @@ import dev.handofffence.operator.WorkerView;
 import dev.handofffence.operator.WorkerView.State;
 import dev.handofffence.tools.ConflictGroups;
 import dev.handofffence.tools.WorkCount;
+import dev.handofffence.tools.WorkStatistics.Period;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -59,6 +60,7 @@ final class NeedsAttentionPage {
             .filter(count ->
                 !count.state().isTerminal() && count.status() != DisplayStatus.NEEDS_DECISION));
     addMissingWorkers();
+    addWarnings();
     addPausesAndHolds();
     addJobs(
         "Retrying",
@@ -77,7 +79,7 @@ final class NeedsAttentionPage {
         "Overdue",
         "The oldest job or lookup has been due for over five minutes. Check circuit breakers, pauses, limits and workers.",
         Stream.of(DisplayStatus.values())
-            .filter(DisplayStatus::isInBacklog)
+            .filter(DisplayStatus::isWaitingForWorker)
             .flatMap(status -> late(counts, status)));
     addJobs(
         "Blocked",
@@ -222,6 +224,18 @@ final class NeedsAttentionPage {
             String.join(", ", unserved),
             context.link("/workers", "Show workers")),
         Html.EMPTY);
+  }
+
+  private void addWarnings() {
+    List<Html> warnings =
+        new ArrayList<>(new FailedJobs(context, urgency, Period.HOUR, "").warnings());
+    warnings.addAll(new OverviewAlerts(context, urgency, "").warnings());
+    addSection(
+        "Warnings",
+        warnings.size(),
+        false,
+        "These conditions keep jobs from succeeding.",
+        Html.of("{}", warnings));
   }
 
   private void addPausesAndHolds() {

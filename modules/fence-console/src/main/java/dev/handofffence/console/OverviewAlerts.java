@@ -67,16 +67,26 @@ final class OverviewAlerts {
     addOutages();
     addOverdueJobs();
     addFailingCalls();
-    addLateRejections();
-    addStandstills(urgency.unserved(workers));
-    addReplayPeriod(failovers);
+    addWarnings(workers, failovers);
     addLongAttempts();
-    addSchedules();
     addThrottledProviders();
     addPauses();
     return urgent.isEmpty() && failures.isEmpty() && notes.isEmpty()
         ? allClear()
         : Html.of("{}{}{}", urgent, failures, notes);
+  }
+
+  /** Returns the notes that the Problems page has no section of its own for. */
+  List<Html> warnings() {
+    addWarnings(context.operator().workers().list(), context.operator().failovers().list());
+    return notes;
+  }
+
+  private void addWarnings(List<WorkerView> workers, List<FailoverView> failovers) {
+    addLateRejections();
+    addStandstills(urgency.unserved(workers));
+    addReplayPeriod(failovers);
+    addSchedules();
   }
 
   private Html allClear() {
@@ -279,9 +289,9 @@ final class OverviewAlerts {
     if (calls.stream().anyMatch(Urgency::isUrgent)) {
       addUrgent(
           calls.stream().allMatch(Urgency::isUrgent)
-              ? "Completion callbacks are failing"
-              : "Completion callbacks and lookups are failing",
-          "Your application has not recorded the outcome of a job whose callback fails. Read the exception and fix its cause.",
+              ? "Completion callbacks have failed, and will be repeated"
+              : "Completion callbacks and lookups have failed, and will be repeated",
+          "Your application lacks a job's outcome until its callback succeeds. Once the cause is fixed, retry the calls to skip their backoff.",
           link);
     } else if (!calls.isEmpty()) {
       addNote("Lookups have failed, and will be repeated", link);
@@ -364,7 +374,7 @@ final class OverviewAlerts {
               count.status() == status
                   && (contract.isEmpty() || contract.equals(count.contract())))) {
         addNote(
-            "Jobs are not being enqueued, because a schedule is " + Labels.lower(status),
+            "A schedule is " + Labels.lower(status) + ", so its jobs are not being enqueued",
             context.link(SchedulesPage.PATH + "?status=" + Labels.lower(status), "Show schedules"));
       }
     }

@@ -19,8 +19,7 @@ import java.util.stream.Stream;
 /**
  * Decides which problems the console shows in red, apart from the jobs that need attention. These
  * are the conditions under which the shipped {@code prometheus-alerts.yml} pages an operator,
- * without its waiting times. Change both files together. An alert here also ends as soon as later
- * attempts show that its cause is gone.
+ * without its waiting times. Change both files together.
  */
 record Urgency(WorkStatistics statistics, List<ProviderView> providers) {
 
@@ -35,7 +34,7 @@ record Urgency(WorkStatistics statistics, List<ProviderView> providers) {
   private static final Duration MAX_SILENCE = Duration.ofMinutes(7);
 
   /** How long a kind of failure must have been absent, so that one good attempt ends no alert. */
-  private static final Duration QUIET = Duration.ofMinutes(1);
+  static final Duration QUIET = Duration.ofMinutes(1);
 
   static Urgency of(PageContext context) {
     return new Urgency(
@@ -111,7 +110,8 @@ record Urgency(WorkStatistics statistics, List<ProviderView> providers) {
   /** Returns the contracts that have due or running jobs, but no worker for them. */
   List<String> unserved(List<WorkerView> workers) {
     return statistics.unfinished().stream()
-        .filter(count -> count.status().isInBacklog() || count.status() == DisplayStatus.RUNNING)
+        .filter(
+            count -> count.status().isWaitingForWorker() || count.status() == DisplayStatus.RUNNING)
         .filter(count -> workers.stream().noneMatch(worker -> serves(worker, count)))
         .map(WorkCount::contract)
         .distinct()
@@ -178,7 +178,7 @@ record Urgency(WorkStatistics statistics, List<ProviderView> providers) {
 
   /** The condition of {@code FenceWorkOverdue}. */
   static boolean isOverdue(WorkCount count) {
-    return count.status().isInBacklog() && count.unpausedAge().compareTo(MAX_LAG) > 0;
+    return count.status().isWaitingForWorker() && count.unpausedAge().compareTo(MAX_LAG) > 0;
   }
 
   /** The condition of {@code FenceCallbacksFailing}. */

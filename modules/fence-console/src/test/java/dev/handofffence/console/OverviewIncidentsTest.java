@@ -8,6 +8,7 @@ import dev.handofffence.LookupDelay;
 import dev.handofffence.Outcome;
 import dev.handofffence.Provider;
 import dev.handofffence.ProviderSafety;
+import dev.handofffence.Schedule;
 import dev.handofffence.WorkContract;
 import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkExit;
@@ -68,9 +69,7 @@ class OverviewIncidentsTest {
     assertThat(overview()).contains(CALM);
 
     console.runMany(CHARGE, "more-", 1, WorkExit.failedWithoutEffect("api_key_expired"));
-    assertThat(overview())
-        .contains("jobs have all failed, most often with <code>api_key_expired")
-        .doesNotContain(CALM);
+    assertWarnsOnBothPages("jobs have all failed, most often with <code>api_key_expired");
 
     console.operator().retry(WorkFilter.byState(WorkState.FAILED), AUDIT);
     console.runDue(CHARGE, Outcome.applied("ok"));
@@ -140,7 +139,7 @@ class OverviewIncidentsTest {
       console.queue().reportOutcome(CHARGE, "dd_" + i, Outcome.rejected("bad_creditor_id"));
     }
 
-    assertThat(overview()).contains("rejected or reversed a whole series").doesNotContain(CALM);
+    assertWarnsOnBothPages("rejected or reversed a whole series");
   }
 
   @Test
@@ -178,9 +177,8 @@ class OverviewIncidentsTest {
     assertThat(overview()).contains(CALM);
 
     console.advanceTime(Duration.ofMinutes(2));
-    assertThat(overview())
-        .contains("No attempt of <b>charge-card</b> has gone through", "1 job is queued")
-        .doesNotContain(CALM);
+    assertWarnsOnBothPages("No attempt of <b>charge-card</b> has gone through");
+    assertThat(overview()).contains("1 job is queued");
 
     console.operator().flow().pause(FlowTarget.all(), AUDIT);
     assertThat(overview()).as("the pause explains it").doesNotContain("has gone through");
@@ -247,18 +245,17 @@ class OverviewIncidentsTest {
                 .send(_ -> Outcome.applied("ok"))
                 .reconcile(LookupDelay.atMost(Duration.ofHours(1)), (_, _) -> Evidence.notFound()))
         .runOnce(1, Duration.ofMinutes(5));
-    assertThat(overview())
-        .contains("may repeat one that a failover has lost", "1 job is checking")
-        .doesNotContain(CALM);
+    assertWarnsOnBothPages("may repeat one that a failover has lost");
+    assertThat(overview()).contains("1 job is checking");
   }
 
   @ParameterizedTest
   @CsvSource({
     // the last two samples, the age of the last one in seconds, the trend to a backlog of one job
-    "1, 10, 50, Shrinking</b>: from 10 to 1",
-    "0, 12, 50, Shrinking</b>: from 12 to 1",
-    "0, 1, 50, Growing</b>: from 0 to 1",
-    "0, 2, -60, Growing</b>: from 0 to 1"
+    "1, 10, 50, Down</b> from 10 at",
+    "0, 12, 50, Down</b> from 12 at",
+    "0, 1, 50, Up</b> from 0 at",
+    "0, 2, -60, Up</b> from 0 at"
   })
   void backlogTrend_turnsOnceTheLastSampleIsOldEnough(int first, int last, int age, String trend) {
     console.queue().enqueueAndCommit(CHARGE.request("order-1", ""));
@@ -272,6 +269,58 @@ class OverviewIncidentsTest {
     assertThat(overview()).contains(trend);
   }
 
+  /** A backlog can rise again between two samples, so the page must not claim a direction now. */
+  @Test
+  void backlogTrend_namesTheTimeOfItsSample() {
+    Instant sampledAt = Instant.now().minus(Duration.ofMinutes(2));
+    console.sql(
+        "INSERT INTO durable.backlog_sample (minutes, bucket, contract_name, jobs) VALUES (1, '%s', '', 91)"
+            .formatted(sampledAt));
+
+    assertThat(overview()).contains("Down</b> from 91 at " + Chart.TIME.format(sampledAt) + " UTC");
+  }
+
+  @Test
+  void backlog_hasBlockedAndThrottledJobs_butNoneThatStartLater() {
+    console.runMany(
+        CHARGE, "throttled-", 2, WorkExit.throttled("http_429", Duration.ofMinutes(10)));
+    var later = Duration.ofDays(1);
+    console.queue().enqueueAndCommit(CHARGE.request("first", "").orderingKey("alice"));
+    console.queue().enqueueAndCommit(CHARGE.request("blocked", "").orderingKey("alice"));
+    console.queue().enqueueAndCommit(CHARGE.request("third", "").orderingKey("alice").delay(later));
+    console.queue().enqueueAndCommit(CHARGE.request("tomorrow", "").delay(later));
+    console.sql("DELETE FROM durable.backlog_sample; SELECT durable.sample_backlog()");
+
+    assertThat(overview())
+        .contains("<b>1</b> Blocked", "<b>4</b> waiting now", "The same</b> as at");
+  }
+
+  @Test
+  void callbackThatWaitsForItsBackoff_isNotSaidToFailStill() {
+    console.queue().enqueueAndCommit(CHARGE.request("order-1", ""));
+    Worker.builder(console.queue())
+        .register(
+            WorkDefinition.of(CHARGE)
+                .alwaysAuthorized()
+                .send(_ -> Outcome.applied("ok"))
+                .onCompletion((_, _) -> {
+                  throw new IllegalStateException("The column is missing");
+                }))
+        .runOnce(1, Duration.ofMinutes(5));
+
+    assertThat(overview())
+        .contains("Completion callbacks have failed, and will be repeated")
+        .doesNotContain("are failing", CALM);
+  }
+
+  @Test
+  void overdueSchedule_isSaidToStopOnlyItsOwnJobs() {
+    console.queue().schedule(Schedule.every(Duration.ofMinutes(1), CHARGE.request("sweep", "")));
+    console.sql("UPDATE durable.schedule SET clock_offset = '10 minutes'");
+
+    assertWarnsOnBothPages("A schedule is overdue, so its jobs are not being enqueued");
+  }
+
   @Test
   void blockedJobs_areCounted() {
     assertThat(overview()).doesNotContain("Blocked");
@@ -279,6 +328,11 @@ class OverviewIncidentsTest {
     console.queue().enqueueAndCommit(CHARGE.request("second", "").orderingKey("alice"));
 
     assertThat(overview()).contains("<b>1</b> Blocked", "<b>1</b> Queued");
+  }
+
+  private void assertWarnsOnBothPages(String warning) {
+    assertThat(overview()).contains(warning).doesNotContain(CALM);
+    assertThat(console.html("/attention")).contains(warning).doesNotContain("Nothing is stuck");
   }
 
   private void startOutage() {

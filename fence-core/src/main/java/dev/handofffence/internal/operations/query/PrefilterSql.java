@@ -65,7 +65,7 @@ final class PrefilterSql {
   private static final int ROWS_PER_CANDIDATE = 10;
 
   /** The candidates of one scope, newest first. */
-  private record Range(List<Location> jobs) {
+  record Range(List<Location> jobs) {
     Location newest() {
       return jobs.get(0);
     }
@@ -87,7 +87,7 @@ final class PrefilterSql {
           "max_rows",
           SQLDataType.INTEGER,
           range -> ROWS_PER_CANDIDATE * range.jobs().size());
-  private static final ArrayTable<Range> RANGES =
+  static final ArrayTable<Range> RANGES =
       new ArrayTable<>(List.of(SCOPE, NEWEST, OLDEST, MAX_ROWS));
 
   private static final Field<UUID> ID = named("work_id", SQLDataType.UUID);
@@ -152,20 +152,27 @@ final class PrefilterSql {
     return filter.keyPrefix().isPresent() ? byKeyPrefix(context, filter, jobs) : jobs;
   }
 
-  private static List<Range> ranges(List<Location> batch) {
-    return Location.byScope(batch).stream().map(Range::new).toList();
+  /** Binds {@link #RANGES} to the range of IDs that a batch has in each scope. */
+  static Binds bindRanges(Binds binds, List<Location> batch) {
+    return RANGES.bind(binds, Location.byScope(batch).stream().map(Range::new).toList());
+  }
+
+  static Condition isInRange(Table<?> table) {
+    return sameColumn(table, WORK.SCOPE_KEY)
+        .eq(SCOPE.field())
+        .and(sameColumn(table, WORK.WORK_ID).between(OLDEST.field(), NEWEST.field()));
   }
 
   private static List<Location> byState(
       OperatorContext context, WorkFilter filter, Candidates candidates, List<Location> batch) {
-    Binds binds = RANGES.bind(SearchSql.bindStateAndContract(new Binds(), filter), ranges(batch));
+    Binds binds = bindRanges(SearchSql.bindStateAndContract(new Binds(), filter), batch);
     return without(context, Objects.requireNonNull(OTHER_STATES.get(candidates)), binds, batch);
   }
 
   private static List<Location> byKeyPrefix(
       OperatorContext context, WorkFilter filter, List<Location> batch) {
     Binds binds = new Binds().set(SearchSql.KEY_PREFIX, filter.keyPrefix().orElseThrow());
-    return without(context, OTHER_KEYS, RANGES.bind(binds, ranges(batch)), batch);
+    return without(context, OTHER_KEYS, bindRanges(binds, batch), batch);
   }
 
   /** Removes the jobs that a query returns. Those that its scan does not reach stay. */
@@ -181,8 +188,7 @@ final class PrefilterSql {
   private static List<Location> byPeriodAndCode(
       OperatorContext context, WorkFilter filter, List<Location> batch) {
     Binds binds =
-        RANGES
-            .bind(SearchSql.bindPeriodAndCode(new Binds(), filter), ranges(batch))
+        bindRanges(SearchSql.bindPeriodAndCode(new Binds(), filter), batch)
             .set(HAS_PERIOD, hasPeriod(filter));
     Set<UUID> inPeriod = new HashSet<>();
     Set<UUID> withCode = new HashSet<>();
@@ -252,8 +258,7 @@ final class PrefilterSql {
     Field<UUID> id = sameColumn(view, WORK.WORK_ID);
     return select(id.as(ID), field(mayMatch).as(MAY_MATCH))
         .from(view)
-        .where(sameColumn(view, WORK.SCOPE_KEY).eq(SCOPE.field()))
-        .and(id.between(OLDEST.field(), NEWEST.field()))
+        .where(isInRange(view))
         .and(isInSet)
         .orderBy(id.desc())
         .limit(MAX_ROWS.field());
@@ -288,8 +293,7 @@ final class PrefilterSql {
             field(Conditions.isTrue(code.eq(SearchSql.CODE))).as(HAS_CODE),
             field(rowNumber().over().orderBy(id.desc()).eq(MAX_ROWS.field())).as(IS_LAST))
         .from(table)
-        .where(sameColumn(table, WORK.SCOPE_KEY).eq(SCOPE.field()))
-        .and(id.between(OLDEST.field(), NEWEST.field()))
+        .where(isInRange(table))
         .orderBy(id.desc())
         .limit(MAX_ROWS.field());
   }
