@@ -50,8 +50,7 @@ public final class FailureSql {
     List<RecentFailures.Job> found = new ArrayList<>();
     UUID cursor = Search.FIRST_CURSOR;
     // One job more than the limit shows that there are more. Each page allows for four times as
-    // many
-    // candidates per missing job as the last.
+    // many candidates per missing job as the last.
     for (int perJob = 1; remaining > 0; perJob = Math.min(4 * perJob, Listing.MAX_PAGE_SIZE)) {
       int missing = limit + 1 - found.size();
       int size = Math.min(missing * perJob, Math.min(Listing.MAX_PAGE_SIZE, remaining));
