@@ -352,7 +352,7 @@ class BatchAuthorizationFaultTest extends ChargesFixture {
     Check check =
         (tx, jobs) -> {
           if (jobs.size() > 1) {
-            tx.execute("SELECT pg_sleep(0.2)");
+            tx.execute("SELECT pg_sleep(0.5)");
             throw new IllegalStateException("too many parameters");
           }
           return usual(tx, jobs);

@@ -256,6 +256,19 @@ class BatchAuthorizationTest extends ChargesFixture {
             Map.of("a", Collections.nCopies(JOBS, "a"), "b", Collections.nCopies(JOBS, "b")));
   }
 
+  /** Equal shares of a claim of 30 would divide each tenant's jobs into four and two. */
+  @Test
+  void manyTenants_takeWholeTurns() {
+    upTo(8).forEach(tenant -> charges.enqueue(queue.scope("tenant-" + tenant), 6));
+
+    worker(charges.definition(Call.EACH, Charges::usual), _ -> () -> {}).runOnce(30, TIMEOUT);
+
+    assertThat(
+            store.database.queryValue(
+                "SELECT string_agg(jobs::text, ' ') FROM (SELECT count(*) AS jobs FROM durable.permit GROUP BY scope_key) s"))
+        .isEqualTo("6 6 6 6 6");
+  }
+
   /** Two workers run 40 jobs that share a limit of 25. */
   @ParameterizedTest
   @ValueSource(strings = {"write, then read", "read, then write", "counter"})

@@ -23,7 +23,7 @@ final class GroupBudget {
   /** About what a job saves by having no transaction of its own. */
   private static final long SAVED_NANOS = 250_000;
 
-  private static final long MAX_GATHER_NANOS = Duration.ofMillis(5).toNanos();
+  private static final long MAX_GATHER_NANOS = Duration.ofMillis(10).toNanos();
 
   /** The latest single call has a weight of 1/8 in the average. */
   private static final int SMOOTHING_DIVISOR = 8;

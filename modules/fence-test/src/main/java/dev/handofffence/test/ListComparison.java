@@ -9,6 +9,7 @@ import dev.handofffence.WorkQueue;
 import dev.handofffence.store.DurableSql;
 import java.io.Serial;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@link TestWorker#verifyBatchAuthorization}. Each call has a transaction of its own,
@@ -50,26 +52,33 @@ final class ListComparison<P, R> {
     List<Work<P, R>> list = committedList(jobs);
     if (list.size() < 2) {
       throw new AssertionError(
-          "The batch authorization of %s has allowed no two of these requests in one call. Pass requests for which its key differs, as from a supplier."
+          "The batch authorization of %s has allowed no two of these requests in one call. Supply requests that it allows and whose keys differ, such as those of different customers."
               .formatted(contract));
     }
-    for (List<Work<P, R>> each : List.of(list, committedList(jobs.reversed()))) {
-      each.forEach(job -> requireAllowed(job, each, call(List.of(job), /* commits= */ false)));
+    List<Work<P, R>> reversed = committedList(jobs.reversed());
+    Map<Work<P, R>, Call> first = new HashMap<>();
+    for (List<Work<P, R>> each : List.of(list, reversed)) {
+      for (Work<P, R> job : each) {
+        requireAllowed(
+            job, each, first.computeIfAbsent(job, _ -> call(List.of(job), /* commits= */ false)));
+      }
     }
+    // A query's result is often in the order of the requests, which hides a match by position.
+    List<Work<P, R>> backward = list.reversed();
+    Call turned = call(backward, /* commits= */ false);
     Call together = call(list, /* commits= */ false);
     Call again = call(list, /* commits= */ false);
     Call alone = together;
     for (Work<P, R> job : list) {
       alone = call(List.of(job), /* commits= */ true);
       requireAllowed(job, list, alone);
-      Object value = together.allowed.get(job);
-      if (Objects.equals(value, again.allowed.get(job))
-          && !Objects.equals(value, alone.allowed.get(job))) {
-        throw failure(
-            list,
-            "returned %s for %s, but a single call returned %s."
-                .formatted(value, job.key(), alone.allowed.get(job)),
-            "Find each job's value by its key, not by its position in a result.");
+      Object value = alone.allowed.get(job);
+      if (Objects.equals(together.allowed.get(job), again.allowed.get(job))) {
+        requireValue(job, list, together, value);
+        // A value that depends on the earlier jobs, such as a running number, may differ.
+        if (turned.allowed.containsKey(job) && dependsOnNoOther(list, together, first)) {
+          requireValue(job, backward, turned, value);
+        }
       }
     }
     for (String table : together.rows.keySet()) {
@@ -82,7 +91,9 @@ final class ListComparison<P, R> {
     Set<Object> keys = new HashSet<>();
     List<Work<P, R>> list =
         jobs.stream()
-            .filter(job -> keys.add(authorization.key().apply(job)))
+            .filter(job ->
+                keys.add(
+                    requireNonNull(authorization.key().apply(job), "The key of a job is null")))
             .limit(authorization.maxSize())
             .toList();
     while (list.size() > 1) {
@@ -126,7 +137,26 @@ final class ListComparison<P, R> {
       throw failure(
           list,
           "allowed " + job.key() + ", but a single call denied it.",
-          "Keep no setting or variable from one job for the next. To check a shared limit, lock it, write all jobs, and only then read the sum.");
+          "Decide for each job by its own rows, and keep no setting from one job for the next. To check a shared limit, lock it, write all jobs, and only then read the sum.");
+    }
+  }
+
+  private boolean dependsOnNoOther(
+      List<Work<P, R>> list, Call together, Map<Work<P, R>, Call> first) {
+    return list.stream()
+        .allMatch(job ->
+            Objects.equals(
+                together.allowed.get(job), requireNonNull(first.get(job)).allowed.get(job)));
+  }
+
+  private void requireValue(
+      Work<P, R> job, List<Work<P, R>> list, Call call, @Nullable Object value) {
+    if (!Objects.equals(call.allowed.get(job), value)) {
+      throw failure(
+          list,
+          "returned %s for %s, but a single call returned %s."
+              .formatted(call.allowed.get(job), job.key(), value),
+          "Find each job's value by its key, not by its position in a result.");
     }
   }
 
@@ -146,7 +176,7 @@ final class ListComparison<P, R> {
           list,
           "left %s in the table %s, but single calls left %s."
               .formatted(surplus(ofList, ofSingles), table, surplus(ofSingles, ofList)),
-          "An UPDATE changes a row once, however many jobs match it. Sum the jobs first, or give those that share a row the same key.");
+          "Write for every job. An UPDATE changes a row once, however many jobs match it, so sum the jobs first, or give those that share a row the same key.");
     }
   }
 

@@ -149,7 +149,7 @@ public interface TestWorker {
    * only if the provider has its request.
    *
    * <p>A definition with {@code authorizeBatch} must also pass {@link #verifyBatchAuthorization}
-   * with three requests, so it needs a supplier of requests with different keys.
+   * with three requests, so it needs a supplier of requests for which its key function differs.
    *
    * <p>One scenario disables the queue's scope, and enables it again when it ends. If the process
    * is killed in between, the scope stays disabled ({@link Problem#SCOPE_DISABLED}), and you need a
@@ -282,8 +282,9 @@ public interface TestWorker {
    *
    * <p>It finds the list that a worker would commit, from the requests in their order and in
    * reverse. Each job of such a list must also be allowed alone. The first list must return the
-   * same values, and leave the same rows, as single calls in its order. Timestamps are not
-   * compared, nor is anything that differs between two calls with that list, such as generated IDs.
+   * same values, and leave the same rows, as single calls in its order. Its values must not change
+   * in reverse, unless they depend on the earlier jobs' writes. Timestamps are not compared, nor is
+   * anything that differs between two calls with that list, such as generated IDs.
    *
    * @param <P> the payload type
    * @param <R> the result type

@@ -162,6 +162,23 @@ final class BatchAuthorizationsTest {
   }
 
   @Test
+  void valuesThatAreMatchedByPosition_areFound_althoughTheRequestsAreSorted() {
+    worker.register(
+        WorkDefinition.of(FEE)
+            .authorizeBatchWith(
+                64,
+                Work::key,
+                (_, jobs) -> {
+                  var rows = jobs.stream().map(job -> "card of " + job.key()).sorted().iterator();
+                  return jobs.stream().collect(toMap(job -> job, _ -> rows.next()));
+                })
+            .send((_, _) -> Outcome.applied("ch_1")));
+
+    assertThatThrownBy(() -> worker.verifyBatchAuthorization(List.of(fee(1), fee(2))))
+        .hasMessageContaining("returned card of fee-2 for fee-1");
+  }
+
+  @Test
   void requestsThatShareNoCall_proveNothing() {
     assertThatThrownBy(() -> verify(this::mayCharge, 1, 3)).hasMessageContaining("no two");
   }
