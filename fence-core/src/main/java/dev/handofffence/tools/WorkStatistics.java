@@ -133,7 +133,7 @@ public interface WorkStatistics {
     /** {@return the contract name} */
     String contract();
 
-    /** {@return the most frequent code} */
+    /** {@return the most frequent code; {@code unspecified} stands for jobs without one} */
     String code();
 
     /** {@return the number of jobs} */

@@ -86,14 +86,15 @@ final class FailedJobs {
         reported.stream().filter(job -> job.failedAt().isAfter(lastSuccess)).toList();
     if (streak.size() >= MIN_FAILURES && lastDecline.isAfter(lastSuccess)) {
       return Optional.of(
-          Html.of("The latest <b>{}</b> jobs have all failed{}.", name, cause(streak)));
+          Html.of("The latest <b>{}</b> jobs that ran have all failed{}.", name, cause(streak)));
     }
     boolean isNearlyAll =
         reported.size() >= MIN_FAILURES
             && latest.declineRate() > MAX_SHARE
             && lastSuccess.plus(Urgency.MAX_LAG).isAfter(lastDecline) // or the rate is of too few
             && !urgency.hasStopped(latest.lastDeclineAt(), latest.lastSuccessAt());
-    return Optional.of(Html.of("Nearly all of the latest <b>{}</b> jobs have failed.", name))
+    return Optional.of(
+            Html.of("Nearly all of the latest <b>{}</b> jobs that ran have failed.", name))
         .filter(_ -> isNearlyAll);
   }
 

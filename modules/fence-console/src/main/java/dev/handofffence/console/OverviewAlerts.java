@@ -231,7 +231,7 @@ final class OverviewAlerts {
             sentences.add(
                 Html.of(
                     "Jobs have been failing for up to {}, most often with {}. ",
-                    Labels.duration(Urgency.failingFor(groups)),
+                    Labels.duration(urgency.outageDuration(name)),
                     Labels.code(code.getKey()))));
     for (DisplayStatus status :
         List.of(DisplayStatus.RETRYING, DisplayStatus.CHECKING, DisplayStatus.QUEUED)) {
@@ -304,10 +304,11 @@ final class OverviewAlerts {
           && late.consecutive() > MAX_CONSECUTIVE_SHARE * late.jobs()) {
         addNote(
             Html.of(
-                "The provider has rejected or reversed a whole series of <b>{}</b> jobs that it had accepted, most often with {}",
+                "The provider has rejected or reversed a whole series of <b>{}</b> jobs that it had accepted{}",
                 late.contract(),
-                Labels.code(late.code())),
-            context.link(OverviewPage.rejected(late), "Show jobs with that code"));
+                OverviewPage.code(late)
+                    .map(code -> Html.of(", most often with {}", Labels.code(code)))),
+            context.link(OverviewPage.rejected(late), "Show the jobs"));
       }
     }
   }

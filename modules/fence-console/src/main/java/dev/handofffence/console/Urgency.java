@@ -103,6 +103,23 @@ record Urgency(WorkStatistics statistics, List<ProviderView> providers) {
         .anyMatch(time -> time.plus(QUIET).isAfter(statistics.readAt()));
   }
 
+  /**
+   * Returns how long a contract's jobs have been failing. The first victims of an outage may no
+   * longer be recovering, so the errors since the last success count too.
+   */
+  Duration outageDuration(String contract) {
+    Instant success = latest(contract).flatMap(LatestAttempts::lastSuccessAt).orElse(Instant.EPOCH);
+    Stream<Duration> ofErrors =
+        statistics.errors().stream()
+            .filter(group -> group.contract().equals(contract) && !group.isDeclined())
+            .filter(group -> group.lastAt().isAfter(success))
+            .map(group -> group.firstAt().isAfter(success) ? group.firstAt() : success)
+            .map(start -> Duration.between(start, statistics.readAt()));
+    return Stream.concat(ofErrors, Stream.of(failingFor(recovering(contract))))
+        .max(Duration::compareTo)
+        .orElseThrow();
+  }
+
   Optional<LatestAttempts> latest(String contract) {
     return Optional.ofNullable(statistics.latestAttempts().get(contract));
   }

@@ -63,13 +63,40 @@ class OverviewIncidentsTest {
   }
 
   @Test
+  void outage_isDatedFromItsFirstError_althoughThatJobNoLongerWaits() {
+    startOutage();
+    console.sql("UPDATE durable.attempt_rollup SET first_at = first_at - interval '10 minutes'");
+    assertThat(overview()).contains("failing for up to 10 min");
+
+    console.runMany(CHARGE, "paid-", 1, Outcome.applied("ok"));
+    ageAttempts("4 minutes", "'succeeded'");
+    assertThat(overview()).as("after a success in between").contains("failing for up to 4 min");
+  }
+
+  @Test
+  void successThatWasCorrectedToARejection_isBehindTheLinkOfItsRow() {
+    console.run("order-disputed", "", Outcome.applied("ok", "ch_1"));
+    Outcome<String> rejected = Outcome.rejected("failed", "ch_1");
+    console.queue().reportOutcome(CHARGE, "ch_1", rejected);
+    console.operator().resolve(WorkFilter.byKey("order-disputed"), rejected, AUDIT);
+
+    String jobs = "/work?effect=no&contract=charge-card";
+    assertThat(overview())
+        .contains(jobs.replace("&", "&amp;") + "\"")
+        .doesNotContain("unspecified");
+    assertThat(console.html(jobs)).contains("order-disputed");
+  }
+
+  @Test
   void failuresAfterManySuccesses_areReportedUntilAJobSucceeds() {
     console.runMany(CHARGE, "paid-", 10, Outcome.applied("ok"));
     console.runMany(CHARGE, "expired-", 5, WorkExit.failedWithoutEffect("api_key_expired"));
     assertThat(overview()).contains(CALM);
 
     console.runMany(CHARGE, "more-", 1, WorkExit.failedWithoutEffect("api_key_expired"));
-    assertWarnsOnBothPages("jobs have all failed, most often with <code>api_key_expired");
+    console.queue().enqueueAndCommit(CHARGE.request("canceled", ""));
+    console.queue().cancel(CHARGE, "canceled");
+    assertWarnsOnBothPages("jobs that ran have all failed, most often with <code>api_key_expired");
 
     console.operator().retry(WorkFilter.byState(WorkState.FAILED), AUDIT);
     console.runDue(CHARGE, Outcome.applied("ok"));

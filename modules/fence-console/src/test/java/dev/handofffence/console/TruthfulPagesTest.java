@@ -60,7 +60,8 @@ class TruthfulPagesTest {
     console.runDue(once, WorkExit.retryBeforeEffect("http_503"));
     Screen overview = console.open("/");
     assertThat(overview.text())
-        .contains("The latest charge-card jobs have all failed", "6 failed in the last hour")
+        .contains(
+            "The latest charge-card jobs that ran have all failed", "6 failed in the last hour")
         .doesNotContain("No job needs attention");
     assertThat(overview.click("6 Failed, last hour").keys()).hasSize(6);
 
