@@ -83,6 +83,8 @@ class AcceptanceStoriesTest {
         manual: attempt ambiguous, webhook applied a, status rejected a final -> effect unknown
         manual: attempt ambiguous, webhook applied b, status rejected a final -> effect yes
         manual: attempt ambiguous, failover, review, status rejected a final -> effect unknown
+        [Transition.trackSenders] unkeyed: attempt pending, failover, review, wait 1m, status rejected a final, wait 5m, lookup rejected a -> state failed, effect no
+        unkeyed: attempt pending, failover, review, wait 1m, status rejected a final, wait 4m, lookup rejected a -> effect unknown
         manual: attempt pending code=pending_after_repeat, status rejected a final -> effect unknown
         manual: attempt pending, lost ambiguous, status rejected a final -> effect unknown
         [StatusRule.attemptEndedBy] manual: webhook rejected a, attempt pending, status rejected a final -> effect unknown
