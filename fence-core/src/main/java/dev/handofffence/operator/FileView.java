@@ -77,7 +77,9 @@ public interface FileView {
     WAITING,
     /** The job had its effect. */
     PAID,
-    /** The provider has declined or returned it. */
+    /** The provider has paid it, and the money has come back. */
+    RETURNED,
+    /** The provider has declined it. */
     NOT_PAID,
     /** The provider has not taken it. */
     NOT_SENT

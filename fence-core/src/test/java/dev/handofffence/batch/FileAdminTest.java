@@ -27,8 +27,9 @@ class FileAdminTest extends FileFixture {
 
   @Test
   void file_showsItsMembersAndSums() {
-    String id = send(4, ACCEPTS);
+    String id = send(5, ACCEPTS);
     report(paid(1, "a"), paid(2, "b"), declined(3, "AC04", "c"));
+    report(paid(5, "d"), returned(5, "AC04", "e"));
 
     FileView file = admin.find(id).orElseThrow();
 
@@ -38,7 +39,8 @@ class FileAdminTest extends FileFixture {
             tuple("1", State.PAID),
             tuple("2", State.PAID),
             tuple("3", State.NOT_PAID),
-            tuple("4", State.WAITING));
+            tuple("4", State.WAITING),
+            tuple("5", State.RETURNED));
     assertThat(file.sums(Set.of(State.PAID, State.WAITING))).containsExactly(euros(30));
     assertThat(file.isPossiblyLost()).isFalse();
     assertThat(admin.find(id.substring(0, 24) + (id.endsWith("0") ? "00000001" : "00000000")))

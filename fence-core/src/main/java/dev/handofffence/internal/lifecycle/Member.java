@@ -58,6 +58,8 @@ public final class Member {
         return State.PAID;
       }
       return isKnownToTheBank() ? State.WAITING : State.UNANSWERED;
+    } else if (any(outcomes, each -> each.is(Fact.Status.REVERSED))) {
+      return State.RETURNED;
     }
     return isKnownToTheBank() ? State.NOT_PAID : State.NOT_SENT;
   }
