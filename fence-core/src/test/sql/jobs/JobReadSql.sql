@@ -281,8 +281,11 @@ from
       durable.permit.window_start,
       durable.permit.window_end,
       durable.permit.destination,
-      ((
-        select 1 as one
+      (h.handoff_id is not null) as handed_off,
+      h.file_id as file
+    from durable.permit
+      left outer join lateral (
+        select durable.handoff.handoff_id, durable.handoff.file_id
         from durable.handoff
         where (
           durable.handoff.scope_key = job.scope_key
@@ -291,18 +294,8 @@ from
           and not (durable.handoff.awaits_file)
         )
         fetch next 1 rows only
-      ) is not null) as handed_off,
-      (
-        select durable.handoff.file_id
-        from durable.handoff
-        where (
-          durable.handoff.scope_key = job.scope_key
-          and durable.handoff.work_id = job.work_id
-          and durable.handoff.lease_generation = durable.permit.lease_generation
-          and durable.handoff.handoff_id = 0
-        )
-      ) as file
-    from durable.permit
+      ) as h
+        on true
     where (
       durable.permit.scope_key = job.scope_key
       and durable.permit.work_id = job.work_id
