@@ -46,10 +46,7 @@ class FileIncidentsTest {
 
   private static final int MEMBERS = Integer.getInteger("file.members", 5_000);
 
-  @AutoClose
-  private final FileShop shop =
-      new FileShop(
-          LookupDelay.atMost(Duration.ofDays(4)));
+  @AutoClose private final FileShop shop = new FileShop(LookupDelay.atMost(Duration.ofDays(4)));
 
   @BeforeEach
   void declineAndReturnSome() {

@@ -16,11 +16,9 @@ import dev.handofffence.WorkDefinition;
 import dev.handofffence.WorkQueue;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FileView;
-import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.operator.WorkOperator;
 import dev.handofffence.operator.WorkRevision;
-import dev.handofffence.store.WorkStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -72,16 +70,16 @@ class OneSumTest {
   }
 
   private WorkDefinition<String, Void> payout() {
- return WorkDefinition.of(PAYOUT)
-                .alwaysAuthorized()
-                .sendBatch(
-                    100,
-                    Duration.ZERO,
-                    (fileId, jobs) -> {
-                      files.add(fileId);
-                      jobs.forEach(job -> uploaded.add(job.providerKey()));
-                      return _ -> losesResponse ? null : Outcome.accepted(TIMEOUT);
-                    });
+    return WorkDefinition.of(PAYOUT)
+        .alwaysAuthorized()
+        .sendBatch(
+            100,
+            Duration.ZERO,
+            (fileId, jobs) -> {
+              files.add(fileId);
+              jobs.forEach(job -> uploaded.add(job.providerKey()));
+              return _ -> losesResponse ? null : Outcome.accepted(TIMEOUT);
+            });
   }
 
   @Test
