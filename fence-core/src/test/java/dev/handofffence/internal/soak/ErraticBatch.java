@@ -1,5 +1,6 @@
 package dev.handofffence.internal.soak;
 
+import dev.handofffence.CancellationToken;
 import dev.handofffence.Outcome;
 import dev.handofffence.ProviderSafety;
 import dev.handofffence.SendCheck;
@@ -10,11 +11,15 @@ import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Declarations;
 import dev.handofffence.fixture.Ledger;
 import dev.handofffence.fixture.ProviderClient;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jooq.DSLContext;
 
@@ -22,31 +27,69 @@ import org.jooq.DSLContext;
  * Sends the jobs of a contract with {@code sendBatch}. Its handoffs randomly stall and fail, and
  * its uploads stall, break off and lose answers. It shares the reconciler and the callback of an
  * {@link ErraticExecutor}.
+ *
+ * @param sharesHandoffs whether it uses a batch authorization, which the previous release lacks
  */
-record ErraticBatch(ErraticExecutor single) {
+record ErraticBatch(ErraticExecutor single, boolean sharesHandoffs) {
 
   static final int MAX_SIZE = 6;
 
+  /** When each attempt began, by its token. With lists, an attempt can be asked several times. */
+  private static final Map<CancellationToken, String> BEGINNINGS = new ConcurrentHashMap<>();
+
   WorkDefinition<String, String> definition() {
-    return Declarations.withReconciler(
-        WorkDefinition.of(single.contract())
-            .authorizeWith(this::authorize)
-            .sendBatch(MAX_SIZE, Duration.ofMillis(300), this::upload)
-            .onCompletion(single),
-        single);
+    return complete(authorized().sendBatch(MAX_SIZE, Duration.ofMillis(300), this::upload));
+  }
+
+  /** Like {@link #definition}, with a call for each job. */
+  WorkDefinition<String, String> withSingleCalls() {
+    return complete(authorized().send((job, began) -> upload(Map.of(job, began)).apply(job)));
+  }
+
+  private WorkDefinition<String, String> complete(WorkDefinition<String, String> sender) {
+    return Declarations.withReconciler(sender.onCompletion(single), single);
+  }
+
+  WorkDefinition.ValueStep<String, String, String> authorized() {
+    var start = WorkDefinition.of(single.contract());
+    return sharesHandoffs
+        ? start.authorizeBatchWith(MAX_SIZE, Work::workId, this::authorizeAll)
+        : start.authorizeWith(this::authorize);
+  }
+
+  /** Writes for every job. A list sometimes leaves one out, which must then be asked alone. */
+  private Map<Work<String, String>, String> authorizeAll(
+      DSLContext tx, List<Work<String, String>> jobs) {
+    Map<Work<String, String>, String> allowed = new HashMap<>();
+    jobs.forEach(job -> allowed.put(job, authorize(tx, job).orElseThrow()));
+    if (jobs.size() > 1 && randomOf(allowed.values().toString()).nextInt(4) == 0) {
+      allowed.remove(jobs.getLast());
+    }
+    return allowed;
   }
 
   /** Returns when the attempt began. It never denies a second handoff, so the library must. */
-  Optional<String> authorize(DSLContext tx, Work<String, String> job) {
+  private Optional<String> authorize(DSLContext tx, Work<String, String> job) {
     var work = (WorkContext<String, String>) job;
     ProviderClient provider = single.provider();
     return tx.connectionResult(connection -> {
-      String startedAt = provider.begin(work);
+      String startedAt =
+          sharesHandoffs
+              ? BEGINNINGS.computeIfAbsent(work.cancellation(), _ -> begin(work))
+              : begin(work);
       single.faults().failOneIn(50);
       ErraticExecutor.randomDelay(randomOf(startedAt), 50);
       Ledger.prepare(connection, work, provider.worker(work), ProviderSafety.IDEMPOTENT);
       return Optional.of(startedAt);
     });
+  }
+
+  private String begin(WorkContext<String, String> work) {
+    try {
+      return single.provider().begin(work);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private Function<Work<String, String>, WorkExit<String>> upload(

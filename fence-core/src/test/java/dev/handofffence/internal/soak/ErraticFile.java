@@ -27,7 +27,7 @@ record ErraticFile(ErraticBatch batch) {
   private static final Duration GATHER_TIME = Duration.ofMillis(300);
 
   WorkDefinition<String, String> definition(boolean isPreviousRelease) {
-    var authorized = WorkDefinition.of(batch.single().contract()).authorizeWith(batch::authorize);
+    var authorized = batch.authorized();
     WorkDefinition<String, String> sender =
         isPreviousRelease
             ? authorized.sendBatch(ErraticBatch.MAX_SIZE, GATHER_TIME, jobs -> upload(NO_ID, jobs))

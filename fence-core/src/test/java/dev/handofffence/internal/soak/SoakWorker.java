@@ -93,7 +93,8 @@ final class SoakWorker {
                     application,
                     provider,
                     faults,
-                    seed));
+                    seed),
+                /* sharesHandoffs= */ !isPreviousRelease && seed % 3 != 0);
     List<String> files =
         isPreviousRelease
             ? List.of(SoakContracts.FILE)
@@ -111,9 +112,21 @@ final class SoakWorker {
         .register(
             Arrays.stream(ProviderSafety.values())
                 .map(safety -> SoakContracts.testContract(safety, deployment))
-                .map(contract ->
-                    new ErraticExecutor(contract, application, provider, faults, seed).definition())
+                .map(contract -> new ErraticExecutor(contract, application, provider, faults, seed))
+                .map(this::definitionOf)
                 .toArray(WorkDefinition<?, ?>[]::new));
+  }
+
+  /** Some workers authorize lists for two of the contracts that send each job alone. */
+  private WorkDefinition<String, String> definitionOf(ErraticExecutor executor) {
+    ProviderSafety safety = executor.contract().providerSafety();
+    boolean sharesHandoffs =
+        !isPreviousRelease
+            && seed % 3 != 1
+            && (safety == ProviderSafety.IDEMPOTENT || safety == ProviderSafety.MANUAL_RESOLUTION);
+    return sharesHandoffs
+        ? new ErraticBatch(executor, true).withSingleCalls()
+        : executor.definition();
   }
 
   /**
