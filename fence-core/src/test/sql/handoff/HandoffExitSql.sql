@@ -197,8 +197,12 @@ select (
   end || pg_catalog.set_config('client_min_messages', 'warning', true)) is not null
 );
 
+-- HandoffExitSql.CHECK_SHARED[1]
+SET CONSTRAINTS ALL IMMEDIATE;
+
 -- HandoffExitSql.CHECK_SHARED_AND_COMMIT[0]: HandoffExitSql.CHECK_SHARED[0]
--- HandoffExitSql.CHECK_SHARED_AND_COMMIT[1]
+-- HandoffExitSql.CHECK_SHARED_AND_COMMIT[1]: HandoffExitSql.CHECK_SHARED[1]
+-- HandoffExitSql.CHECK_SHARED_AND_COMMIT[2]
 COMMIT;
 
 -- HandoffExitSql.READ_ACCESS_MODE

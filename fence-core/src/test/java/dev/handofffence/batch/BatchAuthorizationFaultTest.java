@@ -318,6 +318,36 @@ class BatchAuthorizationFaultTest extends ChargesFixture {
   }
 
   @Test
+  @Tag("slow")
+  void slowDeferredTrigger_delaysOnlyItsOwnJob() {
+    String trigger =
+        """
+        CREATE OR REPLACE FUNCTION pg_temp.stall() RETURNS trigger LANGUAGE plpgsql
+        AS 'BEGIN WHILE (SELECT used FROM public.customer WHERE id = 100) = 0 LOOP PERFORM pg_sleep(0.05); END LOOP; RETURN NULL; END';
+        CREATE TEMPORARY TABLE stalling () ON COMMIT DROP;
+        CREATE CONSTRAINT TRIGGER stall AFTER INSERT ON stalling INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION pg_temp.stall();
+        INSERT INTO stalling DEFAULT VALUES
+        """;
+    Check check =
+        (tx, jobs) -> {
+          if (jobs.contains(8)) {
+            tx.execute(trigger);
+          }
+          return usual(tx, jobs);
+        };
+
+    var run = Background.run(() -> runTogether(Call.EACH, check));
+    try {
+      until(() -> charges.charged().size() == JOBS - 1);
+    } finally {
+      db.execute("UPDATE public.customer SET used = 1 WHERE id = 100");
+    }
+    run.join();
+
+    assertChargedExcept();
+  }
+
+  @Test
   void oppositeLockOrders_makeNoVictim() {
     var haveOneLock = new CountDownLatch(2);
     IntFunction<Check> beginningWith =

@@ -35,10 +35,10 @@ import org.jspecify.annotations.Nullable;
 final class HandoffGroup<P, R> {
 
   /**
-   * How long a call of the application may take. The group also goes on for this long after one of
-   * its attempts is canceled, so that the others rarely abandon a commit and repeat its writes.
+   * How long the group goes on after one of its attempts is canceled, so that the others rarely
+   * abandon a commit and repeat its writes.
    */
-  private static final Duration TIME_LIMIT = Duration.ofSeconds(1);
+  private static final Duration GRACE_PERIOD = Duration.ofSeconds(1);
 
   /** The shared handoff never sends. Each job's own window applies the contract's limit. */
   private static final Duration NO_LIMIT = Duration.ofDays(365);
@@ -96,7 +96,7 @@ final class HandoffGroup<P, R> {
     if (key != null && !job.attempt.token().isCanceled() && keys.add(key)) {
       jobs.put(job.attempt.claim(), job);
       job.group.set(this);
-      registrations.add(job.attempt.token().onCancel(() -> stop.cancelAfter(TIME_LIMIT)));
+      registrations.add(job.attempt.token().onCancel(() -> stop.cancelAfter(GRACE_PERIOD)));
     }
     return true;
   }
@@ -177,7 +177,8 @@ final class HandoffGroup<P, R> {
   private List<Claim> check(DSLContext tx, List<Claim> asked, Map<Claim, Object> values) {
     long startedAt = System.nanoTime();
     Map<Work<P, R>, ?> allowed;
-    try (CancellationSource timer = new CancellationSource().cancelAfter(TIME_LIMIT)) {
+    try (CancellationSource timer =
+        new CancellationSource().cancelAfter(SharedHandoff.TIME_LIMIT)) {
       var _ = timer.token().onCancel(stop::cancel);
       List<Work<P, R>> list = asked.stream().<Work<P, R>>map(this::job).toList();
       allowed = authorizer.authorization.call().apply(tx, list);

@@ -43,6 +43,13 @@ public record HandoffTimeouts(
     return isShortest ? new HandoffTimeouts(limit, statement, idle) : this;
   }
 
+  /** Returns the timeouts of a {@link SharedHandoff}, whose jobs all wait for each statement. */
+  HandoffTimeouts shared() {
+    HandoffTimeouts own = withLockAtMost(SharedHandoff.LOCK_TIMEOUT);
+    boolean isShorter = statement != null && statement.compareTo(SharedHandoff.TIME_LIMIT) <= 0;
+    return isShorter ? own : new HandoffTimeouts(own.lock, SharedHandoff.TIME_LIMIT, idle);
+  }
+
   private static void requireInRange(String name, @Nullable Duration timeout) {
     if (timeout != null) {
       Arguments.between(name, timeout, Duration.ofMillis(1), Duration.ofDays(1));

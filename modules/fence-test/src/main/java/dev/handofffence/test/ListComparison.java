@@ -34,8 +34,14 @@ final class ListComparison<P, R> {
   /** The tables that any call has written so far. */
   private final Set<Long> tables = new HashSet<>();
 
-  /** What a call has returned, and the rows that it has left, by table. */
-  private record Call(Map<?, ?> allowed, Map<String, List<Map<String, Object>>> rows) {}
+  /**
+   * What a call has done.
+   *
+   * @param unlocked the tables that it has read without a lock
+   * @param rows what it has left, by table
+   */
+  private record Call(
+      Map<?, ?> allowed, List<String> unlocked, Map<String, List<Map<String, Object>>> rows) {}
 
   private static final class Rollback extends RuntimeException {
     @Serial private static final long serialVersionUID = 1L;
@@ -68,6 +74,14 @@ final class ListComparison<P, R> {
     Call turned = call(backward, /* commits= */ false);
     Call together = call(list, /* commits= */ false);
     Call again = call(list, /* commits= */ false);
+    for (String table : together.unlocked) {
+      if (first.values().stream().noneMatch(single -> single.unlocked.contains(table))) {
+        throw failure(
+            list,
+            "read " + table + " without a lock, unlike a single call.",
+            "Add FOR NO KEY UPDATE to the query and to each of its subqueries.");
+      }
+    }
     Call alone = together;
     for (Work<P, R> job : list) {
       alone = call(List.of(job), /* commits= */ true);
@@ -119,7 +133,8 @@ final class ListComparison<P, R> {
             DurableSql.setScope(tx.configuration(), jobs.getFirst().scope());
             Map<?, ?> allowed = authorize.get();
             tables.addAll(WrittenRowsSql.tables(tx));
-            call.set(new Call(allowed, WrittenRowsSql.rows(tx, tables)));
+            List<String> unlocked = LocksSql.unlockedReads(tx, Set.of());
+            call.set(new Call(allowed, unlocked, WrittenRowsSql.rows(tx, tables)));
             if (!commits) {
               throw new Rollback();
             }

@@ -281,10 +281,11 @@ public interface TestWorker {
    * this method deletes all jobs from the queue, and commits the writes of the single calls.
    *
    * <p>It finds the list that a worker would commit, from the requests in their order and in
-   * reverse. Each job of such a list must also be allowed alone. The first list must return the
-   * same values, and leave the same rows, as single calls in its order. Its values must not change
-   * in reverse, unless they depend on the earlier jobs' writes. Timestamps are not compared, nor is
-   * anything that differs between two calls with that list, such as generated IDs.
+   * reverse. Each job of such a list must also be allowed alone. A list must lock what single calls
+   * lock. The first list must return the same values, and leave the same rows, as single calls in
+   * its order. Its values must not change in reverse, unless they depend on the earlier jobs'
+   * writes. Timestamps are not compared, nor is anything that differs between two calls with that
+   * list, such as generated IDs.
    *
    * @param <P> the payload type
    * @param <R> the result type

@@ -179,6 +179,19 @@ final class BatchAuthorizationsTest {
   }
 
   @Test
+  void listThatOmitsALock_isFound() {
+    assertThatThrownBy(() ->
+            verify(
+                (tx, jobs) -> {
+                  tx.fetch("select from customer" + (jobs.size() == 1 ? " for share" : ""));
+                  return jobs;
+                },
+                1,
+                2))
+        .hasMessageContaining("read public.customer without a lock");
+  }
+
+  @Test
   void requestsThatShareNoCall_proveNothing() {
     assertThatThrownBy(() -> verify(this::mayCharge, 1, 3)).hasMessageContaining("no two");
   }
