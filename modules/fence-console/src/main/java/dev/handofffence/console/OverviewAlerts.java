@@ -96,7 +96,7 @@ final class OverviewAlerts {
         "<section class=\"banner good\"><h2>No {}job needs attention</h2>{}</section>\n",
         contract.isEmpty() ? "" : contract + " ",
         hasRecoveringJobs
-            ? Html.of("<p>Jobs that are retrying or checking continue by themselves.</p>")
+            ? Html.of("<p>Jobs that are retrying or checking need no decision so far.</p>")
             : Html.EMPTY);
   }
 
@@ -165,10 +165,10 @@ final class OverviewAlerts {
             .sum();
     if (conflicts > 0) {
       addUrgent(
-          "A provider's records and the jobs disagree",
+          "The jobs conflict with a provider's records or your own",
           Labels.count(conflicts, "conflict is", "conflicts are")
               + (contract.isEmpty() ? "" : ", in all job types together,")
-              + " open. Compare the jobs with the provider's records.",
+              + " open. Compare the jobs with those records.",
           context.link("/attention", "Review conflicts"));
     }
   }
@@ -182,7 +182,7 @@ final class OverviewAlerts {
               ? "Jobs are waiting, but no active worker runs their type"
               : "Jobs are waiting, but no worker is active",
           Html.of(
-              "This concerns <b>{}</b>. Check that the application is up, and that its workers are not drained.",
+              "This concerns <b>{}</b>. Check that the application is up, and that its workers are not drained. Calls of runOnce do not count as workers.",
               String.join(", ", unserved)),
           context.link("/workers", "Show workers"));
     }
@@ -230,7 +230,7 @@ final class OverviewAlerts {
         .ifPresent(code ->
             sentences.add(
                 Html.of(
-                    "Jobs have been failing for up to {}, most often with {}. ",
+                    "Jobs have been failing for up to {}. Those that still wait failed most often with {}. ",
                     Labels.duration(urgency.outageDuration(name)),
                     Labels.code(code.getKey()))));
     for (DisplayStatus status :
@@ -254,7 +254,7 @@ final class OverviewAlerts {
       return "Attempts of " + name + " keep failing";
     }
     return urgency.hasOutage(name)
-        ? "The last attempts of " + name + " failed, and their jobs still wait"
+        ? "Jobs of " + name + " still wait after failed attempts"
         : "A circuit breaker is open for " + name;
   }
 
@@ -270,7 +270,7 @@ final class OverviewAlerts {
             addUrgent(
                 "Jobs are overdue",
                 Html.of(
-                    "The oldest <b>{}</b> job has been due for {}. Check the workers and the limits.",
+                    "A <b>{}</b> job or its lookup has been due for {}. Check the workers and the limits.",
                     oldest.contract(),
                     Labels.duration(oldest.unpausedAge())),
                 context.link("/attention", "Show problems")));
@@ -289,8 +289,8 @@ final class OverviewAlerts {
     if (calls.stream().anyMatch(Urgency::isUrgent)) {
       addUrgent(
           calls.stream().allMatch(Urgency::isUrgent)
-              ? "Completion callbacks have failed, and will be repeated"
-              : "Completion callbacks and lookups have failed, and will be repeated",
+              ? "Completion callbacks have failed or are overdue"
+              : "Completion callbacks have failed or are overdue, and lookups have failed",
           "Your application lacks a job's outcome until its callback succeeds. Once the cause is fixed, retry the calls to skip their backoff.",
           link);
     } else if (!calls.isEmpty()) {
@@ -358,7 +358,7 @@ final class OverviewAlerts {
         .ifPresent(oldest ->
             addNote(
                 Html.of(
-                    "An attempt of <b>{}</b> began {} ago, and has not ended",
+                    "An attempt of <b>{}</b> began {} ago, and has no recorded end",
                     oldest.contract(),
                     Labels.duration(oldest.age())),
                 context.link(
@@ -375,7 +375,7 @@ final class OverviewAlerts {
               count.status() == status
                   && (contract.isEmpty() || contract.equals(count.contract())))) {
         addNote(
-            "A schedule is " + Labels.lower(status) + ", so its jobs are not being enqueued",
+            "A schedule is " + Labels.lower(status) + ", so one of its runs has not been enqueued",
             context.link(SchedulesPage.PATH + "?status=" + Labels.lower(status), "Show schedules"));
       }
     }

@@ -58,7 +58,7 @@ class OverviewIncidentsTest {
     ageErrors("12 minutes");
 
     assertThat(overview())
-        .contains("The last attempts of charge-card failed")
+        .contains("Jobs of charge-card still wait after failed attempts")
         .doesNotContain("keep failing", CALM);
   }
 
@@ -96,7 +96,7 @@ class OverviewIncidentsTest {
     console.runMany(CHARGE, "more-", 1, WorkExit.failedWithoutEffect("api_key_expired"));
     console.queue().enqueueAndCommit(CHARGE.request("canceled", ""));
     console.queue().cancel(CHARGE, "canceled");
-    assertWarnsOnBothPages("jobs that ran have all failed, most often with <code>api_key_expired");
+    assertWarnsOnBothPages("jobs has failed, most often with <code>api_key_expired");
 
     console.operator().retry(WorkFilter.byState(WorkState.FAILED), AUDIT);
     console.runDue(CHARGE, Outcome.applied("ok"));
@@ -336,7 +336,7 @@ class OverviewIncidentsTest {
         .runOnce(1, Duration.ofMinutes(5));
 
     assertThat(overview())
-        .contains("Completion callbacks have failed, and will be repeated")
+        .contains("Completion callbacks have failed or are overdue")
         .doesNotContain("are failing", CALM);
   }
 
@@ -345,7 +345,7 @@ class OverviewIncidentsTest {
     console.queue().schedule(Schedule.every(Duration.ofMinutes(1), CHARGE.request("sweep", "")));
     console.sql("UPDATE durable.schedule SET clock_offset = '10 minutes'");
 
-    assertWarnsOnBothPages("A schedule is overdue, so its jobs are not being enqueued");
+    assertWarnsOnBothPages("A schedule is overdue, so one of its runs has not been enqueued");
   }
 
   @Test

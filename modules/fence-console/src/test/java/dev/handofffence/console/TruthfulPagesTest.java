@@ -61,7 +61,7 @@ class TruthfulPagesTest {
     Screen overview = console.open("/");
     assertThat(overview.text())
         .contains(
-            "The latest charge-card jobs that ran have all failed", "6 failed in the last hour")
+            "A series of charge-card jobs has failed", "6 failed in the last hour")
         .doesNotContain("No job needs attention");
     assertThat(overview.click("6 Failed, last hour").keys()).hasSize(6);
 
