@@ -125,7 +125,8 @@ class FileIncidentsTest {
     shop.passDays(5);
 
     assertThat(shop.neededPerson).hasSize(MEMBERS / 100).allMatch(key -> key.matches(".*[-0]3"));
-    assertThat(shop.lastDeclineOn).isBetween(2, 6);
+    // The declines of day 2 wait for the lookup delay, which ends right after the run of day 6.
+    assertThat(shop.lastDeclineOn).isBetween(2, 7);
     assertThat(shop.release()).isEqualTo(MEMBERS / 100);
     shop.runDue();
     assertThat(shop.bank.books()).hasSize(MEMBERS + 1);
