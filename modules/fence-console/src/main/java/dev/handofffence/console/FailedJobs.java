@@ -86,7 +86,10 @@ final class FailedJobs {
         reported.stream().filter(job -> job.failedAt().isAfter(lastSuccess)).toList();
     if (streak.size() >= MIN_FAILURES && lastDecline.isAfter(lastSuccess)) {
       return Optional.of(
-          Html.of("A series of <b>{}</b> jobs has failed{}. Workers have reported no successful attempt since.", name, cause(streak)));
+          Html.of(
+              "A series of <b>{}</b> jobs has failed{}. Workers have reported no successful attempt since.",
+              name,
+              cause(streak)));
     }
     boolean isNearlyAll =
         reported.size() >= MIN_FAILURES
@@ -94,7 +97,9 @@ final class FailedJobs {
             && lastSuccess.plus(Urgency.MAX_LAG).isAfter(lastDecline) // or the rate is of too few
             && !urgency.hasStopped(latest.lastDeclineAt(), latest.lastSuccessAt());
     return Optional.of(
-            Html.of("Nearly all of the latest <b>{}</b> attempts with a final outcome have failed.", name))
+            Html.of(
+                "Nearly all of the latest <b>{}</b> attempts with a final outcome have failed.",
+                name))
         .filter(_ -> isNearlyAll);
   }
 

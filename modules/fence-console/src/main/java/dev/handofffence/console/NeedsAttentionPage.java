@@ -151,7 +151,7 @@ final class NeedsAttentionPage {
   private List<Object> row(WorkCount count, Duration age) {
     return List.of(
         count.contract(),
-        count.code().map(Labels::reason).orElse(Labels.status(count.status())),
+        Labels.reason(count).orElse(Labels.status(count.status())),
         Labels.effect(count.effect()),
         link(context, count),
         Labels.duration(age));

@@ -123,7 +123,7 @@ final class OverviewAlerts {
   }
 
   private Html group(WorkCount group) {
-    Html reason = group.code().map(Labels::reason).orElse(Html.EMPTY);
+    Html reason = Labels.reason(group).orElse(Html.EMPTY);
     if (group.state().isTerminal()) {
       reason = Html.of("Finished with an unknown effect {}", reason);
     } else if (group.status().isInProgress()) {

@@ -19,6 +19,7 @@ import dev.handofffence.operator.WorkFilter;
 import dev.handofffence.worker.Worker;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -85,6 +86,15 @@ class OverviewIncidentsTest {
         .contains(jobs.replace("&", "&amp;") + "\"")
         .doesNotContain("unspecified");
     assertThat(console.html(jobs)).contains("order-disputed");
+  }
+
+  @Test
+  void jobThatWasRuledOut_isNoLongerCalledAmbiguous() {
+    UUID job = console.ambiguousJob("order-lost");
+    console.operator().resolve(WorkFilter.byId(job), Evidence.ruledOut(), AUDIT);
+
+    assertWarnsOnBothPages("Had no effect, and waits for an operator to retry or cancel it");
+    assertThat(overview()).doesNotContain("Ambiguous");
   }
 
   @Test
@@ -167,6 +177,7 @@ class OverviewIncidentsTest {
     }
 
     assertWarnsOnBothPages("rejected or reversed a whole series");
+    assertThat(overview()).containsSubsequence("Right after another", ">12<", ">11<");
   }
 
   @Test

@@ -60,8 +60,7 @@ class TruthfulPagesTest {
     console.runDue(once, WorkExit.retryBeforeEffect("http_503"));
     Screen overview = console.open("/");
     assertThat(overview.text())
-        .contains(
-            "A series of charge-card jobs has failed", "6 failed in the last hour")
+        .contains("A series of charge-card jobs has failed", "6 failed in the last hour")
         .doesNotContain("No job needs attention");
     assertThat(overview.click("6 Failed, last hour").keys()).hasSize(6);
 
