@@ -49,9 +49,7 @@ final class Traffic {
   int run() {
     while (!stopped) {
       if (unfinishedJobs() < MAX_UNFINISHED_JOBS) {
-        enqueue(
-            context.randomScope(random),
-            Stream.generate(this::request).limit(1 + random.nextInt(MAX_BATCH_SIZE)).toList());
+        enqueue(context.randomScope(random), requests());
       }
       replaceFailed(context.randomScope(random), contract());
       endCooldownOfBatches(context);
@@ -99,10 +97,18 @@ final class Traffic {
             SoakContracts.BATCHES.get(kind - SAFETIES.size()), context.deployment());
   }
 
-  private WorkRequest<String, String> request() {
+  /** Half of the batches have one contract, because only such jobs can share a handoff. */
+  private List<WorkRequest<String, String>> requests() {
+    Stream<WorkContract<String, String>> contracts =
+        random.nextBoolean()
+            ? Stream.generate(this::contract)
+            : Stream.iterate(contract(), same -> same);
+    return contracts.limit(1 + random.nextInt(MAX_BATCH_SIZE)).map(this::request).toList();
+  }
+
+  private WorkRequest<String, String> request(WorkContract<String, String> contract) {
     String name = "job-" + ++requestCount;
-    WorkRequest<String, String> request =
-        contract().request(name, name).priority(random.nextInt(10));
+    WorkRequest<String, String> request = contract.request(name, name).priority(random.nextInt(10));
     return switch (random.nextInt(10)) {
       case 0 -> request.delay(Duration.ofMillis(random.nextInt(20_000)));
       case 1 -> request.deadline(Instant.now().plusMillis(random.nextInt(5_000)));
