@@ -6,6 +6,7 @@ import dev.handofffence.FenceException;
 import dev.handofffence.Problem;
 import dev.handofffence.internal.store.StoreIdentity;
 import dev.handofffence.operator.AuditInfo;
+import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.store.WorkStore;
 import dev.handofffence.testing.PostgresServer;
 import java.time.Duration;
@@ -221,6 +222,9 @@ final class Chaos {
     while (!rotate("restored")) {
       Retries.pause(100);
     }
+    // The store takes a backup that is over five minutes old for a copy, and pauses all jobs.
+    AuditInfo audit = AuditInfo.reason("restored").actor("chaos");
+    Retries.retry(() -> context.operator().flow().resume(FlowTarget.all(), audit));
     startWorkers();
     operators.resolveAll();
   }
