@@ -230,7 +230,7 @@ final class OverviewAlerts {
         .ifPresent(code ->
             sentences.add(
                 Html.of(
-                    "Jobs have been failing for up to {}. Those that still wait failed most often with {}. ",
+                    "The failures began up to {} ago. The jobs that still wait failed most often with {}. ",
                     Labels.duration(urgency.outageDuration(name)),
                     Labels.code(code.getKey()))));
     for (DisplayStatus status :
