@@ -23,7 +23,6 @@ import dev.handofffence.fixture.ChildJvm;
 import dev.handofffence.fixture.CompetingTransaction;
 import dev.handofffence.fixture.DurableDatabase;
 import dev.handofffence.fixture.Waits;
-import dev.handofffence.internal.thread.Threads;
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.testing.CapturedLog;
 import dev.handofffence.worker.Worker;
@@ -32,6 +31,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -356,7 +356,7 @@ class BatchAuthorizationFaultTest extends ChargesFixture {
               for (int id : jobs.size() == 1 ? List.<Integer>of() : List.of(first, 201 - first)) {
                 tx.execute("SELECT FROM public.customer WHERE id = ? FOR NO KEY UPDATE", id);
                 haveOneLock.countDown();
-                Threads.await(haveOneLock, Duration.ofMillis(800));
+                awaitBriefly(haveOneLock);
               }
               return usual(tx, jobs);
             };
@@ -374,6 +374,15 @@ class BatchAuthorizationFaultTest extends ChargesFixture {
       assertThat(log.text()).doesNotContain("deadlock");
     }
     assertChargedExcept();
+  }
+
+  /** Waits for less than the time limit of a list. */
+  private static void awaitBriefly(CountDownLatch latch) {
+    try {
+      var _ = latch.await(800, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   @Test
