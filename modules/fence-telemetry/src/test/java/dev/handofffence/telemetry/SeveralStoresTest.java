@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
@@ -190,6 +191,8 @@ class SeveralStoresTest {
   private static Object empty(Class<?> type) {
     if (type == List.class) {
       return List.of();
+    } else if (type == Map.class) {
+      return Map.of();
     } else if (type == Optional.class) {
       return Optional.empty();
     } else if (type == Instant.class) {
