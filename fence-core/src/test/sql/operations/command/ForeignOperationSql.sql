@@ -5,15 +5,27 @@ set
   check_at = null,
   actor = :actor,
   reason = :reason
-where (
-  durable.unmatched_outcome.scope_key = :scope_key
-  and durable.unmatched_outcome.id = any (
-    cast(
+from (
+  select u.scope_key, u.id
+  from
+    unnest(cast(
       :outcome_ids
       as uuid[]
-    )
-  )
-  and (case when durable.unmatched_outcome.acknowledged_at is null then true else false end)
+    )) as given (id),
+    lateral (
+      select u.scope_key, u.id
+      from durable.unmatched_outcome as u
+      where (
+        u.scope_key = :scope_key
+        and u.id = given.id
+        and (case when u.acknowledged_at is null then true else false end)
+      )
+      for no key update
+    ) as u
+) as locked
+where (
+  (durable.unmatched_outcome.scope_key = any (array [locked.scope_key]))
+  and durable.unmatched_outcome.id = locked.id
 )
 returning durable.unmatched_outcome.id;
 

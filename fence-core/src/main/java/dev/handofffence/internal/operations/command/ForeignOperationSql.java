@@ -3,16 +3,22 @@ package dev.handofffence.internal.operations.command;
 import static dev.handofffence.generated.Tables.OPEN_FOREIGN_OPERATION;
 import static dev.handofffence.generated.Tables.UNMATCHED_OUTCOME;
 import static dev.handofffence.internal.jobs.MatchSql.ALL_SCOPES;
+import static dev.handofffence.internal.sql.Columns.column;
+import static dev.handofffence.internal.sql.Columns.scopeKeyEquals;
 import static dev.handofffence.internal.sql.Conditions.holds;
 import static dev.handofffence.internal.store.ScopedSql.SCOPE_KEY;
-import static org.jooq.impl.DSL.any;
+import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
+import static org.jooq.impl.DSL.lateral;
+import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.row;
 import static org.jooq.impl.DSL.select;
+import static org.jooq.impl.DSL.table;
 import static org.jooq.impl.DSL.update;
 
 import dev.handofffence.generated.enums.FactKind;
+import dev.handofffence.generated.tables.UnmatchedOutcome;
 import dev.handofffence.internal.command.CommandSql;
 import dev.handofffence.internal.operations.view.Views;
 import dev.handofffence.internal.sql.Row;
@@ -28,6 +34,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import org.jooq.Param;
+import org.jooq.Table;
 import org.jooq.impl.SQLDataType;
 
 /** Lists and acknowledges the foreign operations, which are the facts without a job. */
@@ -68,19 +75,36 @@ final class ForeignOperationSql {
    * Acknowledges foreign operations. Clearing {@code check_at} stops the workers from looking for
    * their jobs. Returns the IDs of those that were open.
    */
-  static final Statement ACKNOWLEDGE_FOREIGN =
-      Statement.ofRows(
-          update(UNMATCHED_OUTCOME)
-              .set(UNMATCHED_OUTCOME.ACKNOWLEDGED_AT, ScopedSql.NOW)
-              .set(UNMATCHED_OUTCOME.CHECK_AT, inline((Instant) null, SQLDataType.INSTANT))
-              .set(UNMATCHED_OUTCOME.ACTOR, CommandSql.ACTOR)
-              .set(UNMATCHED_OUTCOME.REASON, CommandSql.REASON)
-              .where(UNMATCHED_OUTCOME.SCOPE_KEY.eq(SCOPE_KEY))
-              .and(UNMATCHED_OUTCOME.ID.eq(any(OUTCOME_IDS)))
-              .and(holds(UNMATCHED_OUTCOME.ACKNOWLEDGED_AT.isNull()))
-              .returningResult(UNMATCHED_OUTCOME.ID));
+  static final Statement ACKNOWLEDGE_FOREIGN = acknowledge();
 
   private ForeignOperationSql() {}
+
+  /** Looks up each ID by itself. With {@code id = any (...)}, PostgreSQL 16 may read the scope. */
+  private static Statement acknowledge() {
+    UnmatchedOutcome each = UNMATCHED_OUTCOME.as("u");
+    Table<?> row =
+        select(each.SCOPE_KEY, each.ID)
+            .from(each)
+            .where(each.SCOPE_KEY.eq(SCOPE_KEY))
+            .and(each.ID.eq(field(name("given", "id"), SQLDataType.UUID)))
+            .and(holds(each.ACKNOWLEDGED_AT.isNull()))
+            .forNoKeyUpdate()
+            .asTable("u");
+    Table<?> locked =
+        select(row.fields())
+            .from(table("unnest({0})", OUTCOME_IDS).as("given", "id"), lateral(row))
+            .asTable("locked");
+    return Statement.ofRows(
+        update(UNMATCHED_OUTCOME)
+            .set(UNMATCHED_OUTCOME.ACKNOWLEDGED_AT, ScopedSql.NOW)
+            .set(UNMATCHED_OUTCOME.CHECK_AT, inline((Instant) null, SQLDataType.INSTANT))
+            .set(UNMATCHED_OUTCOME.ACTOR, CommandSql.ACTOR)
+            .set(UNMATCHED_OUTCOME.REASON, CommandSql.REASON)
+            .from(locked)
+            .where(scopeKeyEquals(UNMATCHED_OUTCOME.SCOPE_KEY, column(locked, each.SCOPE_KEY)))
+            .and(UNMATCHED_OUTCOME.ID.eq(column(locked, each.ID)))
+            .returningResult(UNMATCHED_OUTCOME.ID));
+  }
 
   static ForeignOperation read(Row row, StoreCipher cipher) {
     var foreign = OPEN_FOREIGN_OPERATION;
