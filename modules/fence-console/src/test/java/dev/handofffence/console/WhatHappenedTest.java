@@ -150,13 +150,13 @@ class WhatHappenedTest {
         .contains(Labels.timestamp(next).toString());
 
     console.operator().schedules().resume("default", "alice", AUDIT);
-    assertThat(console.html("/")).doesNotContain("a schedule is");
+    assertThat(console.html("/")).doesNotContain("A schedule is");
     moveSchedules(8);
     assertThat(console.html("/schedules"))
         .contains("overdue", "Check that a worker")
         .doesNotContain("Delete");
     assertThat(console.html("/"))
-        .contains("a schedule is overdue")
+        .contains("A schedule is overdue")
         .doesNotContain("No job needs attention");
   }
 
