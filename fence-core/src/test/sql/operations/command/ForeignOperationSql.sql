@@ -9,9 +9,9 @@ from (
   select u.scope_key, u.id
   from
     unnest(cast(
-      :outcome_ids
+      :given_id
       as uuid[]
-    )) as given (id),
+    )) with ordinality as given (id, ordinality),
     lateral (
       select u.scope_key, u.id
       from durable.unmatched_outcome as u

@@ -7,20 +7,19 @@ import static dev.handofffence.internal.sql.Columns.column;
 import static dev.handofffence.internal.sql.Columns.scopeKeyEquals;
 import static dev.handofffence.internal.sql.Conditions.holds;
 import static dev.handofffence.internal.store.ScopedSql.SCOPE_KEY;
-import static org.jooq.impl.DSL.field;
 import static org.jooq.impl.DSL.inline;
 import static org.jooq.impl.DSL.lateral;
-import static org.jooq.impl.DSL.name;
 import static org.jooq.impl.DSL.param;
 import static org.jooq.impl.DSL.row;
 import static org.jooq.impl.DSL.select;
-import static org.jooq.impl.DSL.table;
 import static org.jooq.impl.DSL.update;
 
 import dev.handofffence.generated.enums.FactKind;
 import dev.handofffence.generated.tables.UnmatchedOutcome;
 import dev.handofffence.internal.command.CommandSql;
 import dev.handofffence.internal.operations.view.Views;
+import dev.handofffence.internal.sql.ArrayColumn;
+import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Row;
 import dev.handofffence.internal.sql.Statement;
 import dev.handofffence.internal.store.Place;
@@ -42,8 +41,13 @@ final class ForeignOperationSql {
 
   static final Param<Instant> RECORDED_AT = param("recorded_at", SQLDataType.INSTANT);
   static final Param<UUID> OUTCOME_ID = param("outcome_id", SQLDataType.UUID);
-  static final Param<UUID[]> OUTCOME_IDS = param("outcome_ids", SQLDataType.UUID.array());
   static final Param<String> REFERENCE = param("reference", SQLDataType.CLOB);
+
+  private static final ArrayColumn<ForeignOperation, UUID> GIVEN_ID =
+      ArrayColumn.of("given", "id", SQLDataType.UUID, ForeignOperation::id);
+
+  /** The operations to acknowledge. */
+  static final ArrayTable<ForeignOperation> GIVEN = new ArrayTable<>(List.of(GIVEN_ID));
 
   static final Statement LIST_FOREIGN =
       Statement.ofRows(
@@ -86,14 +90,11 @@ final class ForeignOperationSql {
         select(each.SCOPE_KEY, each.ID)
             .from(each)
             .where(each.SCOPE_KEY.eq(SCOPE_KEY))
-            .and(each.ID.eq(field(name("given", "id"), SQLDataType.UUID)))
+            .and(each.ID.eq(GIVEN_ID.field()))
             .and(holds(each.ACKNOWLEDGED_AT.isNull()))
             .forNoKeyUpdate()
             .asTable("u");
-    Table<?> locked =
-        select(row.fields())
-            .from(table("unnest({0})", OUTCOME_IDS).as("given", "id"), lateral(row))
-            .asTable("locked");
+    Table<?> locked = select(row.fields()).from(GIVEN.table(), lateral(row)).asTable("locked");
     return Statement.ofRows(
         update(UNMATCHED_OUTCOME)
             .set(UNMATCHED_OUTCOME.ACKNOWLEDGED_AT, ScopedSql.NOW)

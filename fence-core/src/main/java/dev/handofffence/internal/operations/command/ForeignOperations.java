@@ -106,11 +106,9 @@ public record ForeignOperations(OperatorContext context) {
     String scope = operations.getFirst().scope().orElse(null);
     Change.Audit by = command.forHistory();
     Binds binds =
-        new Binds()
+        ForeignOperationSql.GIVEN
+            .bind(new Binds(), operations)
             .set(ScopedSql.SCOPE_KEY, scope == null ? MatchSql.ALL_SCOPES : ScopeKey.of(scope))
-            .set(
-                ForeignOperationSql.OUTCOME_IDS,
-                operations.stream().map(ForeignOperation::id).toArray(UUID[]::new))
             .set(CommandSql.ACTOR, by.actor())
             .set(CommandSql.REASON, by.reason());
     Script change = CommandSql.BEGIN.then(Script.of(ForeignOperationSql.ACKNOWLEDGE_FOREIGN));
