@@ -1,5 +1,5 @@
--- A restore that a worker has proved pauses the store, and so does a snapshot of a store that uses runOnce. A server
--- that has kept running is no copy (protocol section 4). An override of one limit keeps the other.
+-- A restore that a worker has proved pauses the store, and so do an epoch rotation and a snapshot of a store that uses
+-- runOnce. A server that has kept running is no copy (protocol section 4). An override of one limit keeps the other.
 DO $$ BEGIN PERFORM durable.begin_migration('{durable.provider_state}'); END $$;
 SET LOCAL citus.enable_ddl_propagation = off;
 
@@ -155,16 +155,45 @@ BEGIN
     INSERT INTO durable.server_start DEFAULT VALUES;
     IF copied THEN
         UPDATE durable.home SET database_oid = DEFAULT;
+    END IF;
+    -- A rotation declares a restore, also one that the store cannot see.
+    IF copied OR failover_kind = 'rotation' THEN
         INSERT INTO durable.pause (scope_key, provider, contract_name, paused_at, actor, reason)
         VALUES (0, '', '', detected, '(store)',
-                CASE failover_kind
-                    WHEN 'lost_commit' THEN
+                CASE WHEN NOT copied THEN
+                        'The epoch was rotated, as after a restore. Follow docs/operations/recovery.md.'
+                    WHEN failover_kind = 'lost_commit' THEN
                         'This database has lost commits, as after a restore. Follow docs/operations/recovery.md.'
                     ELSE 'This database may be a copy, or may only have crashed. If it has lost nothing and no other '
                         'copy runs, run fence failover no-data-loss. Otherwise follow docs/operations/recovery.md.'
                     END)
         ON CONFLICT DO NOTHING;
     END IF;
+END
+$$;
+
+-- Records an operator's confirmation that a failover lost no data, unless a worker contradicts it. The caller then
+-- reviews the jobs. The exclusive lock waits for transactions that still assume a loss. The store's own pause ends
+-- once every copy and rotation since its start is confirmed.
+CREATE OR REPLACE FUNCTION durable.confirm_no_data_loss(id integer, confirmed_by text, justification text) RETURNS void
+    LANGUAGE plpgsql
+    SECURITY DEFINER
+    SET search_path = pg_catalog, pg_temp
+AS
+$$
+BEGIN
+    PERFORM durable.lock_exclusively(durable.epoch_lock_key(), interval '60 seconds');
+    PERFORM durable.check_server();
+    UPDATE durable.failover
+    SET sends_intact = true, lossless = true, acknowledged_at = clock_timestamp(), actor = confirmed_by,
+        reason = justification
+    WHERE failover_id = id AND NOT lossless
+      AND NOT EXISTS (SELECT FROM durable.failover_answer t WHERE t.failover_id = id AND NOT confirms);
+    UPDATE durable.server SET review_at = NULL WHERE failover_no = id;
+    DELETE FROM durable.pause p
+    WHERE p.scope_key = 0 AND p.actor = '(store)'
+      AND NOT EXISTS (SELECT FROM durable.failover f
+                      WHERE (f.is_copy OR f.kind = 'rotation') AND NOT f.lossless AND f.detected_at >= p.paused_at);
 END
 $$;
 

@@ -96,6 +96,36 @@ class CopyTest {
     assertThat(chargesNextWeek()).isZero();
   }
 
+  /** The store cannot see a restore of a backup that is less than five minutes old. */
+  @Test
+  void rotation_holdsAJobWhoseCancellationMayBeLost() {
+    merchant.store.rotateEpoch(AUDIT);
+    failovers.acknowledge(1, AUDIT);
+
+    assertThat(flow.pauses())
+        .singleElement()
+        .extracting(PauseView::reason)
+        .asString()
+        .contains("rotated", "recovery.md");
+    assertThat(chargesNextWeek()).isZero();
+
+    flow.resume(FlowTarget.all(), AUDIT);
+
+    assertThat(chargesNextWeek()).isEqualTo(4);
+  }
+
+  @Test
+  void pauseOfRotations_endsWhenNoneHasLostAnything() {
+    merchant.store.rotateEpoch(AUDIT);
+    merchant.store.rotateEpoch(AUDIT);
+
+    failovers.confirmNoDataLoss(2, AUDIT);
+    assertThat(chargesNextWeek()).isZero();
+
+    failovers.confirmNoDataLoss(1, AUDIT);
+    assertThat(chargesNextWeek()).isEqualTo(4);
+  }
+
   @Test
   void rotationThatIsTheFirstUseOfACopy_pausesIt() {
     database.execute("UPDATE durable.server SET table_oid = 1");

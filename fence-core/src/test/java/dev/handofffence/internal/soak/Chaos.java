@@ -222,14 +222,11 @@ final class Chaos {
     while (!rotate("restored")) {
       Retries.pause(100);
     }
-    // The store takes a backup that is over five minutes old for a copy, and pauses all jobs.
-    AuditInfo audit = AuditInfo.reason("restored").actor("chaos");
-    Retries.retry(() -> context.operator().flow().resume(FlowTarget.all(), audit));
     startWorkers();
     operators.resolveAll();
   }
 
-  /** Tries to rotate the epoch. Returns false if the wait for the epoch lock times out. */
+  /** Rotates the epoch and resumes all jobs. Returns false if the wait for the lock times out. */
   private boolean rotate(String reason) {
     WorkStore store = context.workStore();
     UUID active = Retries.retry(store::epoch).orElseThrow();
@@ -243,6 +240,8 @@ final class Chaos {
                   .orElseGet(() ->
                       store.forceEpochRotation(AuditInfo.reason(reason).actor("chaos"), TIMEOUT)));
       context.enterEpoch(new StoreIdentity(Retries.retry(store::storeId), next));
+      AuditInfo audit = AuditInfo.reason(reason).actor("chaos");
+      Retries.retry(() -> context.operator().flow().resume(FlowTarget.all(), audit));
       return true;
     } catch (FenceException e) {
       if (e.problem() != Problem.STORE_BUSY) {

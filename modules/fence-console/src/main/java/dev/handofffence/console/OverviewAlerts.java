@@ -251,7 +251,7 @@ final class OverviewAlerts {
 
   private String outageTitle(String name) {
     if (urgency.hasRecentError(name)) {
-      return "Attempts of " + name + " keep failing";
+      return "Attempts of " + name + " have failed recently";
     }
     return urgency.hasOutage(name)
         ? "Jobs of " + name + " still wait after failed attempts"

@@ -43,13 +43,15 @@ class OverviewIncidentsTest {
   @Test
   void outage_endsWhenLaterAttemptsSucceed_althoughItsJobsStillWait() {
     startOutage();
-    assertThat(overview()).contains("Attempts of charge-card keep failing");
+    assertThat(overview()).contains("Attempts of charge-card have failed recently");
 
     console.runMany(CHARGE, "next-", 1, Outcome.applied("ok"));
-    assertThat(overview()).as("one success amid errors").contains("keep failing");
+    assertThat(overview()).as("one success amid errors").contains("have failed recently");
 
     ageErrors("2 minutes");
-    assertThat(overview()).contains(CALM, "<b>6</b> Retrying").doesNotContain("keep failing");
+    assertThat(overview())
+        .contains(CALM, "<b>6</b> Retrying")
+        .doesNotContain("have failed recently");
     assertThat(console.html("/providers")).doesNotContain("failing");
   }
 
@@ -60,7 +62,7 @@ class OverviewIncidentsTest {
 
     assertThat(overview())
         .contains("Jobs of charge-card still wait after failed attempts")
-        .doesNotContain("keep failing", CALM);
+        .doesNotContain("have failed recently", CALM);
   }
 
   @Test

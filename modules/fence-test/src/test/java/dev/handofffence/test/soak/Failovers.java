@@ -2,6 +2,7 @@ package dev.handofffence.test.soak;
 
 import dev.handofffence.operator.AuditInfo;
 import dev.handofffence.operator.FailoverView;
+import dev.handofffence.operator.FlowTarget;
 import dev.handofffence.test.soak.Operation.Status;
 import dev.handofffence.test.soak.Told.Mark;
 import java.time.Duration;
@@ -126,6 +127,7 @@ final class Failovers {
     shop.journal.count("epoch rotations");
     exposeOrders();
     shop.store().forceEpochRotation(AuditInfo.reason("soak").actor("operator"), Simulation.TIMEOUT);
+    shop.operator().flow().resume(FlowTarget.all(), Operator.AUDIT);
     doubtFinishedJobs();
     shop.restart();
     shop.oracle.forgetJobs();
