@@ -230,8 +230,8 @@ final class OverviewAlerts {
         .ifPresent(code ->
             sentences.add(
                 Html.of(
-                    "The failures began up to {} ago. The jobs that still wait failed most often with {}. ",
-                    Labels.duration(urgency.outageDuration(name)),
+                    "The failures began {} ago. The jobs that still wait failed most often with {}. ",
+                    Labels.upTo(urgency.outageDuration(name)),
                     Labels.code(code.getKey()))));
     for (DisplayStatus status :
         List.of(DisplayStatus.RETRYING, DisplayStatus.CHECKING, DisplayStatus.QUEUED)) {

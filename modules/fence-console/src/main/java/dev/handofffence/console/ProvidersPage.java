@@ -179,10 +179,10 @@ final class ProvidersPage {
         ? Optional.empty()
         : Optional.of(
             Html.of(
-                "{} {} recovering for up to {}",
+                "{} {} recovering for {}",
                 Labels.badge("urgent", "failing"),
                 Labels.count(Urgency.jobs(recovering), "job", "jobs"),
-                Labels.duration(Urgency.failingFor(recovering))));
+                Labels.upTo(Urgency.failingFor(recovering))));
   }
 
   /**

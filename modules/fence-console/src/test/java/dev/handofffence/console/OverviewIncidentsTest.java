@@ -69,11 +69,11 @@ class OverviewIncidentsTest {
   void outage_isDatedFromItsFirstError_althoughThatJobNoLongerWaits() {
     startOutage();
     console.sql("UPDATE durable.attempt_rollup SET first_at = first_at - interval '10 minutes'");
-    assertThat(overview()).contains("began up to 10 min ago");
+    assertThat(overview()).contains("began up to 11 min ago");
 
     console.runMany(CHARGE, "paid-", 1, Outcome.applied("ok"));
     ageAttempts("4 minutes", "'succeeded'");
-    assertThat(overview()).as("after a success in between").contains("began up to 4 min ago");
+    assertThat(overview()).as("after a success in between").contains("began up to 5 min ago");
   }
 
   @Test
