@@ -62,10 +62,11 @@ final class SetPayments {
     return scale < 1 ? List.of() : scenario.missedBounds();
   }
 
-  /** The first workload also warms up the code that all of them share. */
+  /** The first workload warms up the shared handoff, and denials warm up the single one. */
   private void measure(Database database, Pools pools, Workload workload, int rounds, double scale)
       throws Exception {
-    int warmUps = Boolean.getBoolean("bench.short") ? 0 : results.isEmpty() ? 3 : 1;
+    boolean isCold = results.isEmpty() || workload == Workload.SET_DENIALS;
+    int warmUps = Boolean.getBoolean("bench.short") ? 0 : isCold ? 3 : 1;
     int jobs = Math.max(20, (int) Math.round(workload.jobs * scale));
     for (int round = 1 - warmUps; round <= rounds; round++) {
       List<Library> order = new ArrayList<>(LIBRARIES);
