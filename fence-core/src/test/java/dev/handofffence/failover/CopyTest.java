@@ -27,12 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests the pause of a simulated copy. {@link RestoredCopyTest} makes real ones. */
 class CopyTest {
   @AutoClose private final DurableDatabase database = DurableDatabase.create();
-  private final Merchant merchant =
-      new Merchant(
-          database.owner(),
-          database.pool(DurableDatabase.RUNTIME),
-          database.pool(DurableDatabase.DISPATCHER),
-          database.pool(DurableDatabase.OPERATOR));
+  private Merchant merchant = startMerchant();
   private final FailoverAdmin failovers = merchant.operator.failovers();
   private final FlowAdmin flow = merchant.operator.flow();
 
@@ -99,7 +94,7 @@ class CopyTest {
   /** The store cannot see a restore of a backup that is less than five minutes old. */
   @Test
   void rotation_holdsAJobWhoseCancellationMayBeLost() {
-    merchant.store.rotateEpoch(AUDIT);
+    rotateAndRestart();
     failovers.acknowledge(1, AUDIT);
 
     assertThat(flow.pauses())
@@ -116,8 +111,8 @@ class CopyTest {
 
   @Test
   void pauseOfRotations_endsWhenNoneHasLostAnything() {
-    merchant.store.rotateEpoch(AUDIT);
-    merchant.store.rotateEpoch(AUDIT);
+    rotateAndRestart();
+    rotateAndRestart();
 
     failovers.confirmNoDataLoss(2, AUDIT);
     assertThat(chargesNextWeek()).isZero();
@@ -287,5 +282,18 @@ class CopyTest {
     database.execute("UPDATE durable.dispatch SET due_at = now(), not_before = NULL");
     merchant.run();
     return merchant.charges("next week").stream().mapToInt(each -> each).sum();
+  }
+
+  private Merchant startMerchant() {
+    return new Merchant(
+        database.owner(),
+        database.pool(DurableDatabase.RUNTIME),
+        database.pool(DurableDatabase.DISPATCHER),
+        database.pool(DurableDatabase.OPERATOR));
+  }
+
+  private void rotateAndRestart() {
+    merchant.store.rotateEpoch(AUDIT);
+    merchant = startMerchant();
   }
 }

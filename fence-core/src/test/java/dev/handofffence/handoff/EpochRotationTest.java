@@ -111,8 +111,10 @@ class EpochRotationTest extends HandoffFixture {
   }
 
   private UUID rotate() {
-    return WorkStore.of(database.owner())
-        .rotateEpoch(AuditInfo.reason("restored").actor("deployer"));
+    UUID next =
+        WorkStore.of(database.owner()).rotateEpoch(AuditInfo.reason("restored").actor("deployer"));
+    database.endPauseOfRotation();
+    return next;
   }
 
   private UUID epoch() {

@@ -213,7 +213,10 @@ class SpecifiedRefusalsTest extends SpecificationFixture {
       case REVOCATION -> database.execute(REVOKE);
       case CANCELLATION -> work.cancel();
       case DISABLED_SCOPE -> disableScope();
-      case ROTATION -> WorkStore.of(database.owner()).rotateEpoch(AuditInfo.reason("restored"));
+      case ROTATION -> {
+        WorkStore.of(database.owner()).rotateEpoch(AuditInfo.reason("restored"));
+        database.endPauseOfRotation();
+      }
     }
   }
 

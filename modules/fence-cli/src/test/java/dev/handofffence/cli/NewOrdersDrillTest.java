@@ -34,6 +34,7 @@ class NewOrdersDrillTest {
     if (drill.fence("epoch rotate --reason restored").err().contains("sequences, advance them")) {
       drill.sql("SELECT setval('advanced', 1000)");
     }
+    drill.fence("flow resume --all --reason recovered");
     drill.startShop();
     placeOrders();
 
