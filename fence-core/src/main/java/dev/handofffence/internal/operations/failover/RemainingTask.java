@@ -42,9 +42,9 @@ record RemainingTask(Kind kind, Optional<String> contract, long count) implement
           "They also stop lookups. Once the records are applied, end those of the recovery with fence flow resume."
               + " If another one holds jobs whose callbacks may enqueue lost jobs, acknowledge the failover only after it has ended.";
       case BACKLOG ->
-          "Before you acknowledge the failover, wait for those that are neither new nor paused, because their callbacks may enqueue lost jobs.";
+          "If the failover is not yet acknowledged, first wait for those that are neither new nor paused, because their callbacks may enqueue lost jobs.";
       case CALLBACKS ->
-          "Before you acknowledge the failover, wait for all but the new ones, because they may enqueue lost jobs.";
+          "If the failover is not yet acknowledged, first wait for all but the new ones, because they may enqueue lost jobs.";
       case DECISIONS ->
           "Run fence work list --needs-attention"
               + selection
