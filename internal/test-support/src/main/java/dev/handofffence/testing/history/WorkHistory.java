@@ -520,12 +520,21 @@ record WorkHistory(UUID id, List<Fact> facts) {
   /**
    * Returns whether an attempt is running that began after both the suspension and an operator's
    * finding. It first calls the reconciler, without a wait, because no answer rules anything out.
+   * An earlier attempt counts too if its worker was stalled, which its late outcome shows.
    */
   private boolean isResending(Instant suspendedAt, Instant time) {
     return all(Permit.class)
-        .filter(permit -> permit.at().isAfter(suspendedAt) && permit.at().isBefore(time))
-        .filter(permit -> !permit.hasEndedBefore(time))
+        .filter(permit -> permit.at().isBefore(time))
+        .filter(permit ->
+            (permit.at().isAfter(suspendedAt) && !permit.hasEndedBefore(time))
+                || stopsBeforeStartAfter(permit, time))
         .anyMatch(permit -> events("resolve").anyMatch(event -> event.at().isBefore(permit.at())));
+  }
+
+  private boolean stopsBeforeStartAfter(Permit permit, Instant time) {
+    return events("late_outcome")
+        .filter(late -> late.generation() == permit.generation() && late.at().isAfter(time))
+        .anyMatch(late -> "stopped_before_start".equals(late.code()));
   }
 
   /** If a loss is the only doubt, the wait begins when its failover is detected. */

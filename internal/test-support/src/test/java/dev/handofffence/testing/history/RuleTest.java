@@ -321,6 +321,36 @@ class RuleTest {
     assertThat(violates(Rule.DISABLED_SCOPE_IS_INACTIVE, job)).isEqualTo(isViolation);
   }
 
+  @ParameterizedTest
+  @CsvSource({"30, false", "9, true"})
+  void claimDuringADisabling_mayEndWithALateOutcome(int millis, boolean isViolation) {
+    HistoryBuilder job =
+        finished("canceled")
+            .and(
+                new ScopeDisabled(at(9)),
+                new Event(at(millis), "disable_scope", 1, null, null),
+                new Event(at(59), "late_outcome", 1, "worker", "canceled"));
+
+    assertThat(violates(Rule.DISABLED_SCOPE_IS_INACTIVE, job)).isEqualTo(isViolation);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "170, stopped_before_start, false",
+    "155, stopped_before_start, true",
+    "170, canceled, true"
+  })
+  void lookupOfAStalledResend_needsNoWait(int millis, String code, boolean isViolation) {
+    HistoryBuilder job =
+        ambiguous("reconcile_before_retry")
+            .and(
+                suspended(60), command(70, "resolve", "ready"), permit(2, 2, "no_effect", 100, 140))
+            .and(suspended(150), new Reconciliation(at(160)))
+            .and(new Event(at(millis), "late_outcome", 2, "worker", code));
+
+    assertThat(violates(Rule.RECONCILER_WAITS, job)).isEqualTo(isViolation);
+  }
+
   @Test
   void lookupAfterALoss_waitsOneLeaseFromTheFailover() {
     assertThat(earlyLookupsAfterALoss(ready("provider_keyed"), 599)).isNotEmpty();
