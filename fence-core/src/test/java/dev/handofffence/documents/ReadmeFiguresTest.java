@@ -45,16 +45,18 @@ class ReadmeFiguresTest {
 
   @Test
   void speed_isThatOfThePerformancePage() {
-    assertThat(readme).contains("about half the throughput", "five times the p99");
-    assertThat(ratioAtFullLoad("Orders paid per second")).isBetween(0.4, 0.6);
-    assertThat(ratioAtFullLoad("p99 of a payment (ms)")).isBetween(4.5, 5.5);
+    assertThat(readme).contains("about half the throughput", "seven times the p99", "2.7 times");
+    assertThat(ratio("Full load", "Orders paid per second")).isBetween(0.4, 0.6);
+    assertThat(ratio("Full load", "p99 of a payment (ms)")).isBetween(6.5, 7.5);
+    assertThat(ratio("Full load, batch authorization and callback", "Orders paid per second"))
+        .isBetween(2.65, 2.75);
   }
 
-  private static double ratioAtFullLoad(String measure) {
+  private static double ratio(String situation, String measure) {
     String page = Page.of(Page.REPOSITORY.resolve("docs/performance.md")).text();
     List<String> row =
         tableAfter("# Performance", page).stream()
-            .filter(each -> each.subList(0, 2).equals(List.of("Full load", measure)))
+            .filter(each -> each.subList(0, 2).equals(List.of(situation, measure)))
             .findAny()
             .orElseThrow();
     return Double.parseDouble(row.get(2).replace(",", ""))
