@@ -73,7 +73,8 @@ final class Fleet implements AutoCloseable {
       id.toString(),
       Long.toString(random.nextLong()),
       Integer.toString(deployment),
-      Boolean.toString(isPreviousRelease)
+      Boolean.toString(isPreviousRelease),
+      Boolean.toString(started % 3 == 1)
     };
     ChildJvm process =
         isPreviousRelease

@@ -17,6 +17,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CountDownLatch;
@@ -32,6 +33,9 @@ final class SoakWorker {
 
   private static final int CONCURRENCY = 8;
 
+  private static final Set<ProviderSafety> WITH_LISTS =
+      Set.of(ProviderSafety.IDEMPOTENT, ProviderSafety.MANUAL_RESOLUTION);
+
   /** The session timeouts that protocol section 8 requires. */
   private static final String TIMEOUTS =
       "-c lock_timeout=1s -c statement_timeout=3s -c idle_in_transaction_session_timeout=2s";
@@ -42,6 +46,10 @@ final class SoakWorker {
   private final long seed;
   private final int deployment;
   private final boolean isPreviousRelease;
+
+  /** Only such a worker claims long lists from one scope, so the others rarely share a handoff. */
+  private final boolean runsOnlyLists;
+
   private final WorkerFaults faults;
 
   private SoakWorker(String[] arguments) {
@@ -51,13 +59,14 @@ final class SoakWorker {
     this.seed = Long.parseLong(arguments[5]);
     this.deployment = Integer.parseInt(arguments[6]);
     this.isPreviousRelease = Boolean.parseBoolean(arguments[7]);
+    this.runsOnlyLists = Boolean.parseBoolean(arguments[8]);
     this.faults = new WorkerFaults(seed);
   }
 
   /**
    * Arguments: URL, store id, epoch, port of the provider, worker id, random seed, deployment (the
-   * version number of the simulated application), and whether the library on the class path is that
-   * of the previous release.
+   * version number of the simulated application), whether the library on the class path is that of
+   * the previous release, and whether the worker runs only contracts with a batch authorization.
    */
   public static void main(String[] arguments) throws InterruptedException {
     CountDownLatch stopRequested = new CountDownLatch(1);
@@ -94,7 +103,7 @@ final class SoakWorker {
                     provider,
                     faults,
                     seed),
-                /* sharesHandoffs= */ !isPreviousRelease && seed % 3 != 0);
+                /* sharesHandoffs= */ runsOnlyLists || (!isPreviousRelease && seed % 3 != 0));
     List<String> files =
         isPreviousRelease
             ? List.of(SoakContracts.FILE)
@@ -111,6 +120,7 @@ final class SoakWorker {
                 .toArray(WorkDefinition<?, ?>[]::new))
         .register(
             Arrays.stream(ProviderSafety.values())
+                .filter(safety -> !runsOnlyLists || WITH_LISTS.contains(safety))
                 .map(safety -> SoakContracts.testContract(safety, deployment))
                 .map(contract -> new ErraticExecutor(contract, application, provider, faults, seed))
                 .map(this::definitionOf)
@@ -119,11 +129,9 @@ final class SoakWorker {
 
   /** Some workers authorize lists for two of the contracts that send each job alone. */
   private WorkDefinition<String, String> definitionOf(ErraticExecutor executor) {
-    ProviderSafety safety = executor.contract().providerSafety();
     boolean sharesHandoffs =
-        !isPreviousRelease
-            && seed % 3 != 1
-            && (safety == ProviderSafety.IDEMPOTENT || safety == ProviderSafety.MANUAL_RESOLUTION);
+        (runsOnlyLists || (!isPreviousRelease && seed % 3 != 1))
+            && WITH_LISTS.contains(executor.contract().providerSafety());
     return sharesHandoffs
         ? new ErraticBatch(executor, true).withSingleCalls()
         : executor.definition();

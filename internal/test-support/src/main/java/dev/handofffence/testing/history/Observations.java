@@ -119,6 +119,11 @@ public final class Observations {
     write(null, now -> new Restored(now, backupTime));
   }
 
+  /** Records that workers of the previous release run from now on. */
+  public void markPreviousRelease() {
+    write(null, Fact.PreviousRelease::new);
+  }
+
   /** Records that healthy workers and operators have had enough time to finish every job. */
   public void markQuiescent() {
     write(null, Quiescent::new);

@@ -242,6 +242,16 @@ record WorkHistory(UUID id, List<Fact> facts) {
   }
 
   /**
+   * Returns whether the previous release may have recovered the lease of a member of a batch. That
+   * release knows no files, so it takes the member's handoff for a request.
+   */
+  boolean mayLookSentToThePreviousRelease(Recovered lost) {
+    return all(Fact.PreviousRelease.class).anyMatch(since -> since.at().isBefore(lost.at()))
+        && all(Fact.MemberRecord.class)
+            .anyMatch(member -> member.generation() == lost.generation());
+  }
+
+  /**
    * Returns whether the job may already have been ambiguous when its lease was recovered. The
    * possible causes are a failover, evidence and an earlier attempt.
    *

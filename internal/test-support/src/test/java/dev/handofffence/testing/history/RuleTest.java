@@ -351,6 +351,19 @@ class RuleTest {
     assertThat(violates(Rule.RECONCILER_WAITS, job)).isEqualTo(isViolation);
   }
 
+  @ParameterizedTest
+  @CsvSource({"5, 1, false", "70, 1, true", "5, 2, true"})
+  void memberWithoutAFile_isUnknownOnlyToThePreviousRelease(
+      int runsSinceMillis, int generation, boolean isViolation) {
+    HistoryBuilder job =
+        ambiguous("manual_resolution")
+            .and(new Fact.Recovered(at(60), 1, at(10), "unknown"))
+            .and(new Fact.MemberRecord(at(20), generation, false))
+            .and(new Fact.PreviousRelease(at(runsSinceMillis)));
+
+    assertThat(violates(Rule.RECOVERY_FOLLOWS_THE_HANDOFF_RECORD, job)).isEqualTo(isViolation);
+  }
+
   @Test
   void lookupAfterALoss_waitsOneLeaseFromTheFailover() {
     assertThat(earlyLookupsAfterALoss(ready("provider_keyed"), 599)).isNotEmpty();
