@@ -124,6 +124,10 @@ COMMIT;
 -- HandoffExitSql.CHECK_AND_KEEP[2]: HandoffExitSql.RELEASE_CALLBACK
 -- HandoffExitSql.CHECK_AND_KEEP[3]: HandoffExitSql.RELEASE_OPERATION
 
+-- HandoffExitSql.CHECK_AND_ROLL_BACK[0]: HandoffExitSql.SHORT_CHECK
+-- HandoffExitSql.CHECK_AND_ROLL_BACK[1]
+ROLLBACK;
+
 -- HandoffExitSql.CHECK_AND_UNDO[0]: HandoffExitSql.SET_CHECK_SAVEPOINT
 -- HandoffExitSql.CHECK_AND_UNDO[1]: HandoffExitSql.CHECK
 -- HandoffExitSql.CHECK_AND_UNDO[2]: HandoffExitSql.ROLLBACK_TO_CALLBACK
