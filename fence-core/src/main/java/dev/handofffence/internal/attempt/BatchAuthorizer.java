@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.handofffence.DefinitionParts.BatchAuthorization;
 import dev.handofffence.WorkContext;
+import dev.handofffence.internal.claim.Backlog;
 import dev.handofffence.internal.handoff.Invocation;
 import dev.handofffence.internal.log.ApplicationError;
 import dev.handofffence.internal.loop.Registration;
@@ -12,6 +13,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -111,13 +113,10 @@ final class BatchAuthorizer<P, R> {
 
   private int expectedSize(Attempt leader) {
     int others = Math.min(authorization.maxSize(), invoker.config.concurrency()) - 1;
-    return 1
-        + (int)
-            leader.owner().attempts().stream()
-                .filter(each -> !each.hasSoughtGroup && !each.ending().isKnown())
-                .filter(each -> each.backlog().equals(leader.backlog()))
-                .limit(others)
-                .count();
+    Backlog backlog = leader.backlog();
+    Predicate<Attempt> mayJoin =
+        each -> !each.hasSoughtGroup && each.backlog().equals(backlog) && !each.ending().isKnown();
+    return 1 + (int) leader.owner().attempts().filter(mayJoin).limit(others).count();
   }
 
   /** Measures the check of a job that runs its own handoff. */
