@@ -58,7 +58,7 @@ final class ListComparison<P, R> {
     List<Work<P, R>> list = committedList(jobs);
     if (list.size() < 2) {
       throw new AssertionError(
-          "The batch authorization of %s has allowed no two of these requests in one call. Supply requests that it allows and whose keys differ, such as those of different customers."
+          "The batch authorization of %s has allowed no two of these requests in one call. Supply requests that it allows and whose keys differ, such as those of different customers. If they share a limit, at least two must fit into it."
               .formatted(contract));
     }
     List<Work<P, R>> reversed = committedList(jobs.reversed());
