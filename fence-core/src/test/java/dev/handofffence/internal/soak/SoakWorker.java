@@ -85,7 +85,7 @@ final class SoakWorker {
 
   private Worker.Builder worker() {
     PGSimpleDataSource source = connections(DurableDatabase.RUNTIME);
-    source.setOptions(TIMEOUTS);
+    source.setOptions(source.getOptions() + " " + TIMEOUTS);
     DataSource application = pool(source, CONCURRENCY);
     exhaustPeriodically(application);
     WorkQueue queue =
@@ -194,6 +194,7 @@ final class SoakWorker {
     source.setUrl(url);
     source.setUser(role);
     source.setPassword(DurableDatabase.PASSWORD);
+    source.setOptions("-c " + PreviousReleaseLog.SETTING + "=" + isPreviousRelease);
     source.setConnectTimeout(2);
     source.setSocketTimeout(10);
     return source;

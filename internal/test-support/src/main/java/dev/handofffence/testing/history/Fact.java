@@ -87,8 +87,8 @@ sealed interface Fact {
   /** The store was restored to an earlier state. */
   record Restored(Instant at, Instant backupTime) implements Fact {}
 
-  /** Workers of the previous release run from this time on. */
-  record PreviousRelease(Instant at) implements Fact {}
+  /** A worker of the previous release has ended the permit of this lease generation. */
+  record PreviousRelease(Instant at, int generation) implements Fact {}
 
   /** Healthy workers and operators have had enough time to finish every job. */
   record Quiescent(Instant at) implements Fact {}

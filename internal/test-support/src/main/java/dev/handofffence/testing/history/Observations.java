@@ -119,9 +119,9 @@ public final class Observations {
     write(null, now -> new Restored(now, backupTime));
   }
 
-  /** Records that workers of the previous release run from now on. */
-  public void markPreviousRelease() {
-    write(null, Fact.PreviousRelease::new);
+  /** Records that a worker of the previous release has ended a permit. */
+  public void endedByPreviousRelease(UUID work, int generation) {
+    write(work, now -> new Fact.PreviousRelease(now, generation));
   }
 
   /** Records that healthy workers and operators have had enough time to finish every job. */

@@ -242,11 +242,11 @@ record WorkHistory(UUID id, List<Fact> facts) {
   }
 
   /**
-   * Returns whether the previous release may have recovered the lease of a member of a batch. That
+   * Returns whether the previous release has recovered the lease of a member of a batch. That
    * release knows no files, so it takes the member's handoff for a request.
    */
   boolean mayLookSentToThePreviousRelease(Recovered lost) {
-    return all(Fact.PreviousRelease.class).anyMatch(since -> since.at().isBefore(lost.at()))
+    return all(Fact.PreviousRelease.class).anyMatch(ended -> ended.generation() == lost.generation())
         && all(Fact.MemberRecord.class)
             .anyMatch(member -> member.generation() == lost.generation());
   }

@@ -352,14 +352,14 @@ class RuleTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"5, 1, false", "70, 1, true", "5, 2, true"})
+  @CsvSource({"1, 1, false", "2, 1, true", "1, 2, true"})
   void memberWithoutAFile_isUnknownOnlyToThePreviousRelease(
-      int runsSinceMillis, int generation, boolean isViolation) {
+      int endedByIt, int generation, boolean isViolation) {
     HistoryBuilder job =
         ambiguous("manual_resolution")
             .and(new Fact.Recovered(at(60), 1, at(10), "unknown"))
             .and(new Fact.MemberRecord(at(20), generation, false))
-            .and(new Fact.PreviousRelease(at(runsSinceMillis)));
+            .and(new Fact.PreviousRelease(at(60), endedByIt));
 
     assertThat(violates(Rule.RECOVERY_FOLLOWS_THE_HANDOFF_RECORD, job)).isEqualTo(isViolation);
   }
