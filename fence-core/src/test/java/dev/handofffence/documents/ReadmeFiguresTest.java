@@ -45,11 +45,14 @@ class ReadmeFiguresTest {
 
   @Test
   void speed_isThatOfThePerformancePage() {
-    assertThat(readme).contains("about half the throughput", "seven times the p99", "2.7 times");
+    assertThat(readme)
+        .contains("about half the throughput", "seven times the p99", " 3 times", "1.9 times");
     assertThat(ratio("Full load", "Orders paid per second")).isBetween(0.4, 0.6);
     assertThat(ratio("Full load", "p99 of a payment (ms)")).isBetween(6.5, 7.5);
     assertThat(ratio("Full load, batch authorization and callback", "Orders paid per second"))
-        .isBetween(2.65, 2.75);
+        .isBetween(2.95, 3.05);
+    assertThat(ratio("The same, with set-based SQL on both", "Orders paid per second"))
+        .isBetween(1.85, 1.95);
   }
 
   private static double ratio(String situation, String measure) {

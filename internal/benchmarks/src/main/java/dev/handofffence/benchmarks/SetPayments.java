@@ -62,13 +62,14 @@ final class SetPayments {
     return scale < 1 ? List.of() : scenario.missedBounds();
   }
 
-  /** The first workload warms up the shared handoff, and denials warm up the single one. */
   private void measure(Database database, Pools pools, Workload workload, int rounds, double scale)
       throws Exception {
-    boolean isCold = results.isEmpty() || workload == Workload.SET_DENIALS;
-    int warmUps = Boolean.getBoolean("bench.short") ? 0 : isCold ? 3 : 1;
     int jobs = Math.max(20, (int) Math.round(workload.jobs * scale));
-    for (int round = 1 - warmUps; round <= rounds; round++) {
+    WarmUp.run(
+        LIBRARIES,
+        library ->
+            log("warm-up", workload, library, Trial.run(database, pools, workload, library, jobs)));
+    for (int round = 1; round <= rounds; round++) {
       List<Library> order = new ArrayList<>(LIBRARIES);
       Collections.rotate(order, round);
       Map<Library, Sample> samples = new EnumMap<>(Library.class);
@@ -77,17 +78,16 @@ final class SetPayments {
         samples.put(library, sample);
         String file = workload.key() + "-" + library.name().toLowerCase(Locale.ROOT) + ".csv";
         Files.writeString(Benchmarks.OUTPUT.resolve(file), sample.profile());
-        System.out.printf(
-            "%-8s %-15s %-28s %,7.0f jobs/s%n",
-            round <= 0 ? "warm-up" : "round " + round,
-            workload.key(),
-            library.title,
-            sample.jobsPerSecond());
+        log("round " + round, workload, library, sample);
       }
-      if (round > 0) {
-        results.computeIfAbsent(workload, _ -> new ArrayList<>()).add(samples);
-      }
+      results.computeIfAbsent(workload, _ -> new ArrayList<>()).add(samples);
     }
+  }
+
+  private static void log(String round, Workload workload, Library library, Sample sample) {
+    System.out.printf(
+        "%-8s %-15s %-28s %,7.0f jobs/s%n",
+        round, workload.key(), library.title, sample.jobsPerSecond());
   }
 
   private String table() {
