@@ -246,7 +246,8 @@ record WorkHistory(UUID id, List<Fact> facts) {
    * release knows no files, so it takes the member's handoff for a request.
    */
   boolean mayLookSentToThePreviousRelease(Recovered lost) {
-    return all(Fact.PreviousRelease.class).anyMatch(ended -> ended.generation() == lost.generation())
+    return all(Fact.PreviousRelease.class)
+            .anyMatch(ended -> ended.generation() == lost.generation())
         && all(Fact.MemberRecord.class)
             .anyMatch(member -> member.generation() == lost.generation());
   }
