@@ -93,7 +93,7 @@ final class Operator {
             && (!order.isCanceled() || filter.hasCanceledOption()),
         order,
         "a rejected or canceled job was retried without consent");
-    order.tell(told -> told.withCanceled(false));
+    order.tell(told -> told.withCanceled(false).with(Told.Mark.CORRECTED, false));
     if (job.state().isTerminal()) {
       shop.oracle.ordering.remove(order);
     }
@@ -163,6 +163,7 @@ final class Operator {
     CommandResult result = shop.operator().correct(WorkFilter.byId(job.workId()), finding, AUDIT);
     note(order, "corrections", finding, result);
     if (result.changed() > 0 && finding.reference().isEmpty()) {
+      order.mark(Told.Mark.CORRECTED, true);
       shop.journal.require(
           reader.read(order).work().effect() == Effect.NO, order, "a correction failed");
     }

@@ -36,6 +36,8 @@ record Told(
     REPORTED_LATE,
     /** A conflict has disputed a success since the effect was last known. */
     DISPUTED,
+    /** An operator has voided every success, and has not retried the job since. */
+    CORRECTED,
     /** The provider has reported a reversal as such. */
     REVERSED,
     /** A conflict has reported a second charge. */
