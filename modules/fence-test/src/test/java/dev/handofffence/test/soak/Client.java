@@ -1,12 +1,12 @@
 package dev.handofffence.test.soak;
 
-import dev.handofffence.ProviderSafety;
 import dev.handofffence.SendCheck;
 import dev.handofffence.test.soak.Operation.Request;
 import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
 
@@ -39,8 +39,8 @@ record Client(Shop shop, int maxRequests, BooleanSupplier isLost) {
       SendCheck check = SendCheck.current();
       check.begin();
       check.verify();
-      if (number > 1 && endpoint.safety() == ProviderSafety.IDEMPOTENT) {
-        order.hasRepeatWithoutKey = true;
+      if (number > 1) {
+        order.repeatedAs = Optional.of(endpoint.safety());
       }
       Request request = new Request(endpoint, providerKey, shop.now(), isLost);
       try {
