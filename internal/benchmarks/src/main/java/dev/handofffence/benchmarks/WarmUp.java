@@ -41,5 +41,9 @@ final class WarmUp {
         }
       }
     }
+    if (!cold.isEmpty()) {
+      throw new IllegalStateException(
+          "After %d trials, the JIT compiler is still busy with %s".formatted(MAX_TRIALS, cold));
+    }
   }
 }
