@@ -225,9 +225,18 @@ class StatusReportTest {
 
   /** A reconciler's lookup takes 39 statements for each member. */
   @Tag("slow")
-  @ParameterizedTest
-  @ValueSource(ints = {500, 5_000})
-  void report_takesFewStatements(int members) {
+  @Test
+  void report_takesFewStatements() {
+    assertFewStatements(500);
+  }
+
+  @Tag("nightly")
+  @Test
+  void largeReport_takesFewStatements() {
+    assertFewStatements(5_000);
+  }
+
+  private void assertFewStatements(int members) {
     List<UUID> file = upload("a", members, TIMES_OUT);
     var counted = new CountingConnections(store.database.pool(DurableDatabase.OPERATOR));
 
@@ -235,8 +244,6 @@ class StatusReportTest {
         .settlements()
         .applyReport(withFinalReasons, lines(file, StatusReportTest::mixed), AUDIT);
 
-    System.out.println(
-        "COUNT " + members + " " + counted.statements() + " " + counted.roundTrips());
     assertThat(counted.statements()).isLessThan(members / 10 + 30);
     assertThat(operator.tools().counts())
         .noneMatch(count -> count.state() == WorkState.SUSPENDED && count.count() > 0);

@@ -70,9 +70,16 @@ class StoredErrorTest {
     assertThat(charged).hasSize(JOBS - storedErrors.size()).doesNotHaveDuplicates();
   }
 
+  @Tag("nightly")
+  @ParameterizedTest
+  @CsvSource({"FIRST, 10", "MIDDLE, 50", "LAST, 90", "EVENLY, 80"})
+  void errorsInOtherOrders_delayTheOthersNoLonger(Order order, int percent) {
+    errorsForSomeCustomers_delayTheOthersByAtMostFifteenMinutes(order, percent);
+  }
+
   /** One slot gives the circuit the most chances to open, and fixes the order of the responses. */
   @ParameterizedTest
-  @CsvSource({"FIRST, 10", "FIRST, 70", "MIDDLE, 50", "LAST, 90", "EVENLY, 80", "SHUFFLED, 25"})
+  @CsvSource({"FIRST, 70", "SHUFFLED, 25"})
   void errorsForSomeCustomers_delayTheOthersByAtMostFifteenMinutes(Order order, int percent) {
     List<String> customers = customers(order, JOBS * percent / 100);
     int good = Collections.frequency(customers, "good");

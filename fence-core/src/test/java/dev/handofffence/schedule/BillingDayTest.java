@@ -80,17 +80,22 @@ class BillingDayTest {
     assertThat(proxy.counts().roundTrips()).isBetween(99L, 7L * 99);
   }
 
-  /** The other schedule is stored in the middle, so that neither end of the backlog has it. */
+  @Tag("nightly")
   @ParameterizedTest
   @CsvSource({
-    "frequent, default, false",
     "frequent, other, false",
     "frequent, other, true",
-    "no catch-up, default, false",
     "later, default, false",
-    "later, other, false",
-    "later, other, true"
+    "later, other, false"
   })
+  void otherSchedule_doesNotWaitInAnyScope(String kind, String scope, boolean ownScopes)
+      throws SQLException {
+    otherSchedule_doesNotWaitForTheSubscriptions(kind, scope, ownScopes);
+  }
+
+  /** The other schedule is stored in the middle, so that neither end of the backlog has it. */
+  @ParameterizedTest
+  @CsvSource({"frequent, default, false", "no catch-up, default, false", "later, other, true"})
   void otherSchedule_doesNotWaitForTheSubscriptions(String kind, String scope, boolean ownScopes)
       throws SQLException {
     hasScopePerSubscription = ownScopes;
