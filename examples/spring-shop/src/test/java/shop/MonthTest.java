@@ -33,7 +33,7 @@ class MonthTest {
   private static final Duration RECOVERY = ofMinutes(15 + 5 + 5);
 
   @Test
-  @Tag("slow")
+  @Tag("nightly")
   void sixUnluckyDays_needNoNeedlessDecision(@TempDir Path directory) throws Exception {
     check(6, 12, new Mishap.Dice(Seed.value(), 5), directory);
   }

@@ -258,6 +258,7 @@ class FilePayoutsTest {
   }
 
   @Test
+  @Tag("nightly")
   void job_isSafeInEveryFailureMode() {
     bank.setMode(Mode.PAY_AT_ONCE);
     try (ProviderProxy proxy = ProviderProxy.to(bank.url())) {

@@ -70,6 +70,7 @@ class BusyStoreTest {
   }
 
   @Test
+  @Tag("nightly")
   void upgrade_getsItsLocks() {
     openShop(ENQUEUE);
 

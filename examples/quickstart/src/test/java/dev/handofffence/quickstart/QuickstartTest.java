@@ -81,7 +81,7 @@ class QuickstartTest {
 
   /** One payment serves both readers, because it takes ten seconds until it needs a person. */
   @Test
-  @Tag("slow")
+  @Tag("nightly")
   void payment_waitsIfTheReaderLeaves_andIsChargedOnceIfTheyFollowTheInstructions()
       throws Exception {
     String order = stories.killBeforeTheRequest();

@@ -258,6 +258,7 @@ class BatchJobsTest {
     }
 
     @Test
+    @Tag("nightly")
     void singleJobThatIsAcceptedAfterATimeout_isFound() {
       assertFinds(
           Mistake.FALSELY_ACCEPTED,
@@ -275,6 +276,7 @@ class BatchJobsTest {
     }
 
     @Test
+    @Tag("nightly")
     void requestsThatCannotShareABatch_areRefused() {
       worker.allowUnlockedAuthorization(PAYOUT);
       var onlyOneKey =
@@ -315,6 +317,7 @@ class BatchJobsTest {
     }
 
     @Test
+    @Tag("nightly")
     void answersFoundByPosition_areMixedUp() {
       assertReports(
           Mistake.MIXED_UP,
