@@ -37,8 +37,7 @@ public sealed interface TransferStatus permits DefaultTransferStatus {
    * as after {@link Outcome#accepted}.
    *
    * @param fileId the ID that {@code sendBatch} has issued
-   * @param timeout by when, from now, the bank reports every outcome; 1 second to 366 days. If an
-   *     attempt of a member is running, that member waits 14 days instead.
+   * @param timeout by when, from now, the bank reports every outcome; 1 second to 366 days
    * @return the status
    * @throws FenceException {@link Problem#INVALID_REQUEST} if the timeout is out of range
    */

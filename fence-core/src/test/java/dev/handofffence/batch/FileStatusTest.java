@@ -8,15 +8,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.handofffence.Effect;
 import dev.handofffence.Outcome;
 import dev.handofffence.TransferStatus;
+import dev.handofffence.WorkExit;
 import dev.handofffence.fixture.Background;
 import dev.handofffence.operator.FailoverAdmin;
 import dev.handofffence.operator.Settlement;
 import dev.handofffence.operator.WorkFilter;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -145,6 +148,24 @@ class FileStatusTest extends FileFixture {
         });
 
     assertJobs(DECLINED, PENDING);
+  }
+
+  @Test
+  void acceptanceThatOvertakesTheResponse_keepsItsTimeout() {
+    Callable<WorkExit<Void>> bank =
+        () -> {
+          Background.run(() -> report(fileAccepted(files.getLast(), Duration.ofDays(30)))).join();
+          return TIMES_OUT.call();
+        };
+    send(2, bank);
+    report(declined(1, "AM05", "copy"), declined(2, "AM04", "b"));
+
+    passDays(29);
+    assertJobs(PENDING, PENDING);
+
+    report(paid(1, "original"));
+    passDays(1);
+    assertJobs(PAID, DECLINED);
   }
 
   @Test

@@ -29,6 +29,19 @@ class AcceptanceStoriesTest {
   }
 
   @Test
+  void timeoutThatBeginsDuringAClaim_outlastsIt() {
+    Scenario.verify(
+        """
+        [Waits.dueAtDuringClaim] keyed: send, end expired, claim, late pending, wait 30s, end expired -> state awaiting_outcome, due 4m
+        keyed: send, end expired, claim, late pending a, wait 30s, end expired -> state awaiting_outcome, reference a, due 4m
+        keyed: send, end expired, claim, late pending, wait 510s, end expired -> state awaiting_outcome, due -4m
+        [Lookup.quietSince] unkeyed: send, end expired, resolve ruled_out, claim, late pending, end expired, wait 9m, lookup rejected -> effect unknown
+        unkeyed: send, end expired, resolve ruled_out, claim, late pending, end expired, wait 10m, lookup rejected -> state failed, effect no
+        [NextAttempt.after] keyed: send, end expired, claim, report accepted a, report rejected a, end requeued -> state ready, due 0s
+        """);
+  }
+
+  @Test
   void acceptedRequest_isNeitherRepeatedNorRuledOut() {
     Scenario.verify(
         """
