@@ -80,6 +80,7 @@ class AcceptanceStoriesTest {
         unkeyed: attempt pending, wait 4m, failover, review, wait 2m, lookup rejected a -> effect unknown
         unkeyed: attempt pending, failover, review, wait 6m, lookup rejected a -> state failed, effect no
         [LateNames.isDoubt] manual: attempt pending, report rejected a and applied a, resolve rejected a -> effect unknown
+        [Waits.dueAt] unkeyed: attempt pending for=720h, report rejected a and applied a, resolve rejected a, wait 719h, lookup rejected a -> effect unknown, due 1h
         """);
   }
 
