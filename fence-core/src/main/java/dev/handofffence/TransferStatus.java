@@ -37,7 +37,8 @@ public sealed interface TransferStatus permits DefaultTransferStatus {
    * as after {@link Outcome#accepted}.
    *
    * @param fileId the ID that {@code sendBatch} has issued
-   * @param timeout by when, from now, the bank reports every outcome; 1 second to 366 days
+   * @param timeout by when, from now, the bank reports every outcome; 1 second to 366 days. If a
+   *     file is accepted again, only a longer timeout extends the wait.
    * @return the status
    * @throws FenceException {@link Problem#INVALID_REQUEST} if the timeout is out of range
    */

@@ -151,6 +151,19 @@ class FileStatusTest extends FileFixture {
   }
 
   @Test
+  void longerAcceptance_extendsTheWait() {
+    String file = send(1, ACCEPTS);
+    report(fileAccepted(file, Duration.ofDays(9)), declined(1, "AM05", "copy"));
+
+    passDays(8);
+    assertJobs(PENDING);
+
+    report(fileAccepted(file, Duration.ofDays(9)));
+    passDays(1);
+    assertJobs(DECLINED);
+  }
+
+  @Test
   void acceptanceThatOvertakesTheResponse_keepsItsTimeout() {
     Callable<WorkExit<Void>> bank =
         () -> {

@@ -10,6 +10,7 @@ import static org.jooq.impl.DSL.insertInto;
 import static org.jooq.impl.DSL.select;
 
 import dev.handofffence.internal.ledger.Declaration;
+import dev.handofffence.internal.ledger.Fact;
 import dev.handofffence.internal.sql.ArrayColumn;
 import dev.handofffence.internal.sql.ArrayTable;
 import dev.handofffence.internal.sql.Binds;
@@ -84,9 +85,15 @@ public final class BoundRowsSql<S> {
         text -> text.cast(column.getDataType()));
   }
 
-  /** Sets the columns of a declaration, which have the same names in every table. */
-  BoundRowsSql<S> setDeclaration(Function<S, @Nullable Declaration> value) {
-    Function<S, Optional<Declaration>> declared = row -> Optional.ofNullable(value.apply(row));
+  /**
+   * Sets the columns of a fact's declaration, which have the same names in every table. An
+   * acknowledgment has no declaration, and keeps its timeout in the columns of the window.
+   */
+  BoundRowsSql<S> setDeclaration(Function<S, Fact> fact) {
+    Function<S, Optional<Declaration>> declared =
+        row -> Optional.ofNullable(fact.apply(row).stamp().declaration());
+    Function<S, Optional<Fact.Timeout>> timeout =
+        row -> Optional.ofNullable(fact.apply(row).timeout());
     return setEnum(
             sameColumn(table, PERMIT.PROVIDER_SAFETY),
             row -> declared.apply(row).map(Declaration::safety).orElse(null))
@@ -95,10 +102,20 @@ public final class BoundRowsSql<S> {
             row -> declared.apply(row).map(Declaration::destination).orElse(null))
         .set(
             sameColumn(table, PERMIT.WINDOW_START),
-            row -> declared.apply(row).map(Declaration::windowStart).orElse(null))
+            row ->
+                declared
+                    .apply(row)
+                    .map(Declaration::windowStart)
+                    .or(() -> timeout.apply(row).map(Fact.Timeout::start))
+                    .orElse(null))
         .set(
             sameColumn(table, PERMIT.WINDOW_END),
-            row -> declared.apply(row).map(Declaration::windowEnd).orElse(null));
+            row ->
+                declared
+                    .apply(row)
+                    .map(Declaration::windowEnd)
+                    .or(() -> timeout.apply(row).map(Fact.Timeout::end))
+                    .orElse(null));
   }
 
   /** Returns the bound value of a column. */

@@ -101,7 +101,7 @@ public record StoredFact(FactKind kind, @Nullable String code) {
           new Fact.Unanswered(stamp, code, code != null && ASSUMED.contains(code), isRepeat);
       case accepted ->
           stamp.source() == Source.STORE
-              ? new Fact.Acknowledgment(stamp, reference)
+              ? new Fact.Acknowledgment(stamp, reference, null)
               : new Fact.Outcome(stamp, Status.ACCEPTED, reference, code, result, isRepeat);
       case applied -> new Fact.Outcome(stamp, Status.APPLIED, reference, code, result, isRepeat);
       case rejected -> {

@@ -3,6 +3,7 @@ package dev.handofffence.internal.ledger;
 import static dev.handofffence.internal.ledger.Lists.any;
 import static dev.handofffence.internal.ledger.Lists.only;
 import static java.util.Comparator.comparing;
+import static java.util.Objects.requireNonNullElse;
 
 import dev.handofffence.internal.ledger.Fact.Acknowledgment;
 import dev.handofffence.internal.ledger.Fact.Status;
@@ -57,7 +58,7 @@ final class LateNames {
   /** An acknowledgment's name has served its purpose here, and is no report about the operation. */
   private Fact rewritten(Fact fact) {
     return fact instanceof Acknowledgment
-        ? new Acknowledgment(fact.stamp(), null)
+        ? new Acknowledgment(fact.stamp(), null, fact.timeout())
         : meanings.getOrDefault(fact, fact);
   }
 
@@ -130,11 +131,12 @@ final class LateNames {
   /**
    * Schema version 2 has ended a job's first request with any decline, and has stored that only in
    * the permit's state. The application has acted on it, so it stands, and the job can be retried.
+   * A permit that was ruled out has the same state, even when its worker then reports late.
    */
   private Optional<Fact> declineOfEarlierVersion(Fact request, Permit permit) {
     return permit.state() == PermitState.NO_EFFECT
             && request instanceof Fact.Unanswered
-            && !isRuledOut(request)
+            && !isRuledOut(requireNonNullElse(permit.report(), request))
         ? newOperations(request, Fact::isRejection).findFirst()
         : Optional.empty();
   }

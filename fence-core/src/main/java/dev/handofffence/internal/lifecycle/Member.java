@@ -66,8 +66,12 @@ public final class Member {
 
   /** Whether the bank has said anything that shows that it has received this attempt. */
   public boolean isKnownToTheBank() {
+    return isAnswered() || !outcomes.isEmpty();
+  }
+
+  /** An outcome that has only appeared with the attempt is no answer. It can be that of a copy. */
+  private boolean isAnswered() {
     return report() instanceof Fact.Outcome
-        || !outcomes.isEmpty()
         || ledger.reports().hasAcknowledgment(permit.generation());
   }
 
@@ -94,11 +98,11 @@ public final class Member {
    * the next upload. It is no news once the bank has declined the request.
    */
   public Cause accepted(Duration timeout) {
-    boolean isNews = isOpen() || !isKnownToTheBank();
+    boolean isNews = isOpen() || !isAnswered();
     boolean hasEnded = !isOpen() && any(ledger.reports().negativeLookups(), this::rejects);
     return new Cause.Statuses(
         isNews && !hasEnded
-            ? List.of(Fact.Acknowledgment.of(permit.generation(), null))
+            ? List.of(Fact.Acknowledgment.accepted(permit.generation(), job.now(), timeout))
             : List.of(),
         timeout);
   }

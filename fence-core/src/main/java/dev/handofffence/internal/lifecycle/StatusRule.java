@@ -64,8 +64,8 @@ public final class StatusRule {
       attemptEndedBy(status)
           .filter(_ -> !mayPrecedeItsPayment(status.line, listed))
           .filter(attempt -> ledger.reports().of(attempt).isEmpty() || isOpen(attempt))
-          .ifPresent(
-              it -> ends.add(Fact.Acknowledgment.of(it.generation(), status.line.reference())));
+          .ifPresent(it ->
+              ends.add(Fact.Acknowledgment.declined(it.generation(), status.line.reference())));
     }
     return Lists.concat(Lists.concat(returns, listed.facts()), ends);
   }

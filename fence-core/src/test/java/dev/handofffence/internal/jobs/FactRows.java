@@ -42,8 +42,11 @@ public final class FactRows {
 
   /** Returns a fact as it is read after it was written. */
   public static Fact readBack(Fact fact) {
-    return StoredFact.of(fact)
-        .toFact(fact.stamp(), fact.reference(), fact.result(), fact.failover());
+    Fact read =
+        StoredFact.of(fact).toFact(fact.stamp(), fact.reference(), fact.result(), fact.failover());
+    return read instanceof Fact.Acknowledgment
+        ? new Fact.Acknowledgment(read.stamp(), read.reference(), fact.timeout())
+        : read;
   }
 
   private static StoredFact row(Kind kind, @Nullable String code) {

@@ -29,15 +29,44 @@ class AcceptanceStoriesTest {
   }
 
   @Test
-  void timeoutThatBeginsDuringAClaim_outlastsIt() {
+  void timeout_outlastsAClaimAndADispute() {
     Scenario.verify(
         """
-        [Waits.dueAtDuringClaim] keyed: send, end expired, claim, late pending, wait 30s, end expired -> state awaiting_outcome, due 4m
-        keyed: send, end expired, claim, late pending a, wait 30s, end expired -> state awaiting_outcome, reference a, due 4m
+        [Waits.acknowledgedUntil] keyed: send, end expired, claim, late pending, wait 30s, end expired -> state awaiting_outcome, due 4m
         keyed: send, end expired, claim, late pending, wait 510s, end expired -> state awaiting_outcome, due -4m
         [Lookup.quietSince] unkeyed: send, end expired, resolve ruled_out, claim, late pending, end expired, wait 9m, lookup rejected -> effect unknown
         unkeyed: send, end expired, resolve ruled_out, claim, late pending, end expired, wait 10m, lookup rejected -> state failed, effect no
-        [NextAttempt.after] keyed: send, end expired, claim, report accepted a, report rejected a, end requeued -> state ready, due 0s
+        unkeyed: attempt pending for=720h, report rejected a and applied a, resolve rejected a, wait 719h, lookup rejected a -> effect unknown, due 1h
+        unkeyed: send filed, file accepted in=1 for=720h, end ambiguous, report rejected a and applied a, resolve rejected a -> due 720h
+        unkeyed: attempt pending for=720h, report rejected a and applied a, report reversed a and accepted b, report rejected b, wait 337h, lookup rejected b -> effect unknown
+        [Waits.dueAt] unkeyed: attempt pending for=720h, untimed, report rejected a and applied a, resolve rejected a -> due 720h
+        keyed: send, end expired, claim, late pending, untimed, end expired -> due 336h
+        """);
+  }
+
+  @Test
+  void longestTimeout_applies_andACopyExtendsNone() {
+    Scenario.verify(
+        """
+        [Fact.Acknowledgment.repeats] unkeyed: attempt pending filed, file accepted in=1 for=720h, webhook rejected a, wait 1h, lookup rejected a -> effect unknown, due 719h
+        unkeyed: attempt pending filed for=720h, file accepted in=1 -> written false, due 720h
+        unkeyed: attempt ambiguous filed, file accepted in=1, wait 1m, file accepted in=1 -> written false, due 4m
+        unkeyed: send filed, end expired, file accepted in=1, late pending for=720h -> due 720h
+        unkeyed: send filed, file accepted in=1 for=720h, end pending -> due 720h
+        keyed: send, end expired, wait 1m, send, late pending for=720h, end pending -> due 720h
+        unkeyed: attempt pending filed for=720h, status rejected a final in=1, retry, attempt pending filed -> due 5m
+        """);
+  }
+
+  @Test
+  void acceptance_reopensARequest_whateverACopyHasGot() {
+    Scenario.verify(
+        """
+        [Member.isAnswered] unkeyed: attempt ambiguous filed, wait 6m, lookup ruled_out, status rejected a in=1, file accepted in=1 -> state awaiting_outcome, due 5m
+        unkeyed: attempt ambiguous filed, wait 6m, lookup ruled_out, report accepted a, file accepted in=1, report rejected a -> state awaiting_outcome
+        unkeyed: attempt retry_before_effect filed, webhook rejected a, file accepted in=1 -> state awaiting_outcome
+        [LateNames.declineOfEarlierVersion] unkeyed: send, end expired, sender gone, lookup ruled_out, wait 10m, lookup ruled_out, webhook rejected a, late pending -> state awaiting_outcome, due 5m
+        unkeyed: send filed, end expired, resolve ruled_out, cancel, late pending, webhook rejected a -> effect unknown
         """);
   }
 
@@ -80,7 +109,6 @@ class AcceptanceStoriesTest {
         unkeyed: attempt pending, wait 4m, failover, review, wait 2m, lookup rejected a -> effect unknown
         unkeyed: attempt pending, failover, review, wait 6m, lookup rejected a -> state failed, effect no
         [LateNames.isDoubt] manual: attempt pending, report rejected a and applied a, resolve rejected a -> effect unknown
-        [Waits.dueAt] unkeyed: attempt pending for=720h, report rejected a and applied a, resolve rejected a, wait 719h, lookup rejected a -> effect unknown, due 1h
         """);
   }
 
