@@ -37,8 +37,8 @@ public sealed interface TransferStatus permits DefaultTransferStatus {
    * as after {@link Outcome#accepted}.
    *
    * @param fileId the ID that {@code sendBatch} has issued
-   * @param timeout by when, from now, the bank reports every outcome; 1 second to 366 days. If a
-   *     file is accepted again, only a longer timeout extends the wait.
+   * @param timeout by when, from now, the bank reports every outcome; 1 second to 366 days. A later
+   *     acceptance extends the wait, unless it repeats the length of an earlier timeout.
    * @return the status
    * @throws FenceException {@link Problem#INVALID_REQUEST} if the timeout is out of range
    */

@@ -1,6 +1,7 @@
 package dev.handofffence.internal.lifecycle;
 
 import static dev.handofffence.internal.ledger.Lists.any;
+import static dev.handofffence.internal.ledger.Lists.only;
 
 import dev.handofffence.Effect;
 import dev.handofffence.internal.ledger.Fact;
@@ -107,8 +108,13 @@ public final class Member {
         timeout);
   }
 
+  /** A rejection that follows the next upload can be about that one, even as a duplicate. */
   private boolean rejects(Fact lookup) {
-    return lookup.isRejection() && lookup.revision() > Objects.requireNonNull(report()).revision();
+    List<Request> later =
+        only(ledger.requests().all(), it -> !it.isLoss() && it.generation() > permit.generation());
+    return lookup.isRejection()
+        && lookup.revision() > Objects.requireNonNull(report()).revision()
+        && !any(later, it -> it.endedAt() < lookup.revision());
   }
 
   /**

@@ -45,12 +45,15 @@ class AcceptanceStoriesTest {
   }
 
   @Test
-  void longestTimeout_applies_andACopyExtendsNone() {
+  void latestTimeout_applies_andACopyExtendsNone() {
     Scenario.verify(
         """
         [Fact.Acknowledgment.repeats] unkeyed: attempt pending filed, file accepted in=1 for=720h, webhook rejected a, wait 1h, lookup rejected a -> effect unknown, due 719h
         unkeyed: attempt pending filed for=720h, file accepted in=1 -> written false, due 720h
         unkeyed: attempt ambiguous filed, file accepted in=1, wait 1m, file accepted in=1 -> written false, due 4m
+        unkeyed: attempt pending filed for=120h, wait 96h, file accepted in=1 for=96h -> due 96h
+        unkeyed: attempt pending filed for=120h, wait 24h, file accepted in=1 for=345601s -> written false, due 96h
+        unkeyed: attempt pending filed, untimed, file accepted in=1 for=720h -> due 720h
         unkeyed: send filed, end expired, file accepted in=1, late pending for=720h -> due 720h
         unkeyed: send filed, file accepted in=1 for=720h, end pending -> due 720h
         keyed: send, end expired, wait 1m, send, late pending for=720h, end pending -> due 720h
@@ -65,6 +68,8 @@ class AcceptanceStoriesTest {
         [Member.isAnswered] unkeyed: attempt ambiguous filed, wait 6m, lookup ruled_out, status rejected a in=1, file accepted in=1 -> state awaiting_outcome, due 5m
         unkeyed: attempt ambiguous filed, wait 6m, lookup ruled_out, report accepted a, file accepted in=1, report rejected a -> state awaiting_outcome
         unkeyed: attempt retry_before_effect filed, webhook rejected a, file accepted in=1 -> state awaiting_outcome
+        [Member.rejects] unkeyed: attempt ambiguous filed, wait 6m, lookup ruled_out, attempt pending filed, wait 5m, lookup rejected b, file accepted in=1 -> effect unknown
+        unkeyed: attempt ambiguous filed, wait 6m, lookup rejected a, file accepted in=1 -> written false, effect no
         [LateNames.declineOfEarlierVersion] unkeyed: send, end expired, sender gone, lookup ruled_out, wait 10m, lookup ruled_out, webhook rejected a, late pending -> state awaiting_outcome, due 5m
         unkeyed: send filed, end expired, resolve ruled_out, cancel, late pending, webhook rejected a -> effect unknown
         """);
