@@ -21,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  */
 public record StoredFact(FactKind kind, @Nullable String code) {
 
+  /** The code of an attempt that was accepted. It is the only one that is not reserved. */
+  public static final String PENDING = "pending";
+
   /** The code of an attempt that was accepted after it had made several requests. */
   public static final String PENDING_AFTER_REPEAT = "pending_after_repeat";
 
@@ -98,7 +101,12 @@ public record StoredFact(FactKind kind, @Nullable String code) {
     return switch (kind) {
       case not_sent -> new Fact.NotSent(stamp, code, meansStopped(code));
       case ambiguous ->
-          new Fact.Unanswered(stamp, code, code != null && ASSUMED.contains(code), isRepeat);
+          new Fact.Unanswered(
+              stamp,
+              code,
+              code != null && ASSUMED.contains(code),
+              isRepeat,
+              PENDING.equals(code) || PENDING_AFTER_REPEAT.equals(code));
       case accepted ->
           stamp.source() == Source.STORE
               ? new Fact.Acknowledgment(stamp, reference, null)

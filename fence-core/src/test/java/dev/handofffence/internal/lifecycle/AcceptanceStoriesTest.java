@@ -76,6 +76,21 @@ class AcceptanceStoriesTest {
   }
 
   @Test
+  void lostAttemptThatWasAccepted_isEndedByNoLookupWithoutAPayment() {
+    Scenario.verify(
+        """
+        [Lookup.vouches] unkeyed: failover, review, lost pending for=720h, wait 1h, lookup ruled_out -> state not_found, effect unknown
+        unkeyed: lost pending code=pending_after_repeat, wait 1h, lookup ruled_out -> effect unknown
+        [Lookup.rejectsOpenRequests] unkeyed: lost pending for=720h, wait 1h, lookup rejected a -> effect unknown
+        unkeyed: lost pending, webhook rejected a, wait 1h, lookup ruled_out -> effect unknown
+        unkeyed: failover, review, lost pending, wait 1h, lookup ruled_out, lookup applied a -> state succeeded, conflicts none
+        unkeyed: failover, review, lost pending, resolve ruled_out, attempt ambiguous, wait 1h, lookup ruled_out -> state ready, effect no
+        unkeyed: failover, review, lost ambiguous, wait 1h, lookup ruled_out -> state ready, effect no
+        unkeyed: failover, review, lost pending, release -> refused evidence_required
+        """);
+  }
+
+  @Test
   void acceptedRequest_isNeitherRepeatedNorRuledOut() {
     Scenario.verify(
         """

@@ -73,7 +73,7 @@ class LongHistoryTest {
     List<Permit> permits = new ArrayList<>();
     for (int n = 1; n <= attempts; n++) {
       var stamp = new Fact.Stamp(Fact.Source.WORKER, n, 2 * n, declared);
-      Fact report = new Fact.Unanswered(stamp, "timeout", false, false);
+      Fact report = new Fact.Unanswered(stamp, "timeout", false, false, false);
       reports.add(report);
       permits.add(new Permit(n, worker, declared, true, null, PermitState.UNKNOWN, report));
     }
