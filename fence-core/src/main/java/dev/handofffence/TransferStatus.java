@@ -38,7 +38,8 @@ public sealed interface TransferStatus permits DefaultTransferStatus {
    *
    * @param fileId the ID that {@code sendBatch} has issued
    * @param timeout by when, from now, the bank reports every outcome; 1 second to 366 days. A later
-   *     status extends the wait, unless it repeats the length of an earlier timeout.
+   *     status extends the wait of the members that were accepted without an ID, unless it repeats
+   *     the length of an earlier timeout.
    * @return the status
    * @throws FenceException {@link Problem#INVALID_REQUEST} if the timeout is out of range
    */

@@ -100,7 +100,7 @@ public final class Member {
    */
   public Cause accepted(Duration timeout) {
     boolean isNews = isOpen() || !isAnswered();
-    boolean hasEnded = !isOpen() && any(ledger.reports().negativeLookups(), this::rejects);
+    boolean hasEnded = !isOpen() && wasFoundDeclined();
     return new Cause.Statuses(
         isNews && !hasEnded
             ? List.of(Fact.Acknowledgment.accepted(permit.generation(), job.now(), timeout))
@@ -108,13 +108,21 @@ public final class Member {
         timeout);
   }
 
-  /** A rejection that follows the next upload can be about that one, even as a duplicate. */
-  private boolean rejects(Fact lookup) {
+  /**
+   * Whether the finding that has ended this request is a rejection. One that follows the next
+   * upload can be about that one, even as a duplicate, and a failover may have lost that upload.
+   */
+  private boolean wasFoundDeclined() {
+    Fact report = Objects.requireNonNull(report());
     List<Request> later =
-        only(ledger.requests().all(), it -> !it.isLoss() && it.generation() > permit.generation());
-    return lookup.isRejection()
-        && lookup.revision() > Objects.requireNonNull(report()).revision()
-        && !any(later, it -> it.endedAt() < lookup.revision());
+        only(ledger.requests().attempts(), it -> it.generation() > permit.generation());
+    return report.isRequest()
+        && ledger.reports().negativeLookups().stream()
+            .filter(it -> it.revision() > report.revision() && !it.is(Fact.Conclusion.NOT_FOUND))
+            .findFirst()
+            .filter(Fact::isRejection)
+            .filter(finding -> !any(later, it -> it.endedAt() < finding.revision()))
+            .isPresent();
   }
 
   /**

@@ -50,7 +50,9 @@ class AcceptanceStoriesTest {
         """
         [Fact.Acknowledgment.repeats] unkeyed: attempt pending filed, file accepted in=1 for=720h, webhook rejected a, wait 1h, lookup rejected a -> effect unknown, due 719h
         unkeyed: attempt pending filed for=720h, file accepted in=1 -> written false, due 720h
-        unkeyed: attempt ambiguous filed, file accepted in=1, wait 1m, file accepted in=1 -> written false, due 4m
+        unkeyed: attempt ambiguous filed, file accepted in=1, wait 2m, file accepted in=1 -> written false, due 3m
+        unkeyed: send filed, status rejected a final in=1, file accepted in=1 -> written false
+        keyed: send, end expired, wait 1m, send, late pending, end pending a for=720h -> due 720h
         unkeyed: attempt pending filed for=120h, wait 96h, file accepted in=1 for=96h -> due 96h
         unkeyed: attempt pending filed for=120h, wait 24h, file accepted in=1 for=345601s -> written false, due 96h
         unkeyed: attempt pending filed, untimed, file accepted in=1 for=720h -> due 720h
@@ -68,8 +70,12 @@ class AcceptanceStoriesTest {
         [Member.isAnswered] unkeyed: attempt ambiguous filed, wait 6m, lookup ruled_out, status rejected a in=1, file accepted in=1 -> state awaiting_outcome, due 5m
         unkeyed: attempt ambiguous filed, wait 6m, lookup ruled_out, report accepted a, file accepted in=1, report rejected a -> state awaiting_outcome
         unkeyed: attempt retry_before_effect filed, webhook rejected a, file accepted in=1 -> state awaiting_outcome
-        [Member.rejects] unkeyed: attempt ambiguous filed, wait 6m, lookup ruled_out, attempt pending filed, wait 5m, lookup rejected b, file accepted in=1 -> effect unknown
+        unkeyed: attempt ambiguous filed, wait 6m, lookup ruled_out, attempt pending filed, wait 5m, lookup rejected b, file accepted in=1 -> effect unknown
+        [Member.wasFoundDeclined] unkeyed: attempt ambiguous filed, wait 6m, lookup ruled_out, failover, review, wait 1h, lookup rejected b, file accepted in=1 -> effect unknown
+        unkeyed: attempt retry_before_effect filed, failover, review, lost pending, resolve rejected, file accepted in=1 -> effect unknown
+        unkeyed: send filed, end expired, resolve ruled_out, send filed, late ambiguous, end ambiguous, resolve rejected, file accepted in=1 -> effect unknown
         unkeyed: attempt ambiguous filed, wait 6m, lookup rejected a, file accepted in=1 -> written false, effect no
+        unkeyed: attempt ambiguous filed, wait 6m, lookup not_found, lookup rejected a, file accepted in=1 -> written false, effect no
         [LateNames.declineOfEarlierVersion] unkeyed: send, end expired, sender gone, lookup ruled_out, wait 10m, lookup ruled_out, webhook rejected a, late pending -> state awaiting_outcome, due 5m
         unkeyed: send filed, end expired, resolve ruled_out, cancel, late pending, webhook rejected a -> effect unknown
         """);
@@ -84,7 +90,11 @@ class AcceptanceStoriesTest {
         [Lookup.rejectsOpenRequests] unkeyed: lost pending for=720h, wait 1h, lookup rejected a -> effect unknown
         unkeyed: lost pending, webhook rejected a, wait 1h, lookup ruled_out -> effect unknown
         unkeyed: failover, review, lost pending, wait 1h, lookup ruled_out, lookup applied a -> state succeeded, conflicts none
-        unkeyed: failover, review, lost pending, resolve ruled_out, attempt ambiguous, wait 1h, lookup ruled_out -> state ready, effect no
+        [Preconditions.findingRefusal] unkeyed: failover, review, lost pending, resolve ruled_out -> refused outcome_pending
+        unkeyed: failover, review, lost pending, wait 1h, lookup rejected a, resolve rejected bulk plain -> refused outcome_pending
+        unkeyed: failover, review, lost pending, resolve applied a -> state succeeded, conflicts none
+        unkeyed: attempt ambiguous code=pending, wait 1h, lookup ruled_out -> state ready, effect no
+        unkeyed: failover, review, lost pending, resolve rejected, retry, attempt ambiguous, wait 1h, lookup ruled_out -> state ready, effect no
         unkeyed: failover, review, lost ambiguous, wait 1h, lookup ruled_out -> state ready, effect no
         unkeyed: failover, review, lost pending, release -> refused evidence_required
         """);
