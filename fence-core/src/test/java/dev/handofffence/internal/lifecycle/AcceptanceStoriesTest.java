@@ -52,7 +52,7 @@ class AcceptanceStoriesTest {
         unkeyed: attempt pending filed for=720h, file accepted in=1 -> written false, due 720h
         unkeyed: attempt ambiguous filed, file accepted in=1, wait 2m, file accepted in=1 -> written false, due 3m
         unkeyed: send filed, status rejected a final in=1, file accepted in=1 -> written false
-        keyed: send, end expired, wait 1m, send, late pending, end pending a for=720h -> due 720h
+        unkeyed: send, end expired, resolve ruled_out, send, late pending, end pending a for=720h -> due 720h
         unkeyed: attempt pending filed for=120h, wait 96h, file accepted in=1 for=96h -> due 96h
         unkeyed: attempt pending filed for=120h, wait 24h, file accepted in=1 for=345601s -> written false, due 96h
         unkeyed: attempt pending filed, untimed, file accepted in=1 for=720h -> due 720h
