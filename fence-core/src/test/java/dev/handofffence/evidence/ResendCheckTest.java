@@ -59,6 +59,36 @@ class ResendCheckTest {
   }
 
   @Test
+  void returnedPayment_stopsTheSend_andOutlastsItsLateWebhook() {
+    shop.attempt(ORDER, PAY_THEN_TIME_OUT);
+    Bank.Operation payment = shop.bank.operations(ORDER).getFirst();
+    shop.reconciler = (_, _) -> Outcome.reversed("closed_account", payment.reference);
+
+    shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
+    shop.settle();
+    assertThat(shop.bank.requests(ORDER)).isOne();
+
+    shop.webhook(payment);
+    assertThat(shop.effect(ORDER)).isNotEqualTo(Effect.YES);
+  }
+
+  @Test
+  void returnThatIsKnown_doesNotStopTheRetry() {
+    shop.attempt(ORDER, PAY_THEN_TIME_OUT, PAY);
+    Bank.Operation payment = shop.bank.operations(ORDER).getFirst();
+    shop.reconciler = (_, _) -> Outcome.reversed("closed_account", payment.reference);
+    shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
+    shop.settle();
+
+    shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
+    shop.retry(shop.byId(ORDER).includingRejected());
+    shop.settle();
+
+    assertThat(shop.bank.requests(ORDER)).isEqualTo(2);
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
+  }
+
+  @Test
   void bulkFinding_sendsOnlyTheJobsThatAreStillUnpaid() {
     shop.attempt("queued", TIME_OUT);
     shop.attempt("lost", TIME_OUT);

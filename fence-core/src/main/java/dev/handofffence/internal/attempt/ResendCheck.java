@@ -43,7 +43,7 @@ final class ResendCheck {
     this.config = config;
   }
 
-  /** Whether the job needs this check, and the reconciler reports it as applied or pending. */
+  /** Whether the job needs this check, and the reconciler finds a payment. */
   <P, R> boolean findsPayment(Registration<P, R> registration, RunningWork<P, R> work) {
     WorkReconciler<P, R> reconciler = registration.reconciler();
     if (reconciler == null || !work.attempt.work().needsLookup()) {
@@ -85,8 +85,20 @@ final class ResendCheck {
         CancellationSource timeout = new CancellationSource(work.cancellation())) {
       CancellationToken token = timeout.cancelAfter(limit).token();
       Evidence<R> found = SendCheck.exempt(() -> reconciler.reconcile(work, token));
-      return found != null && (found.isApplied() || found.isPending());
+      return found != null
+          && (found.isApplied() || found.isPending() || hasNewReversal(found, work));
     }
+  }
+
+  /**
+   * A payment that has come back must be recorded, or a late webhook would report it as paid. One
+   * that is already recorded does not stop the send, because the operator has decided with it.
+   */
+  private static boolean hasNewReversal(Evidence<?> found, RunningWork<?, ?> work) {
+    return found.operations().stream()
+        .filter(Evidence::isReversed)
+        .flatMap(each -> each.reference().stream())
+        .anyMatch(reference -> !work.attempt.work().reversed().contains(reference));
   }
 
   private boolean sendsUnchecked(String contract, RunningWork<?, ?> work, String reason) {
