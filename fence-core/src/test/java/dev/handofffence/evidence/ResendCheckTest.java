@@ -1,5 +1,6 @@
 package dev.handofffence.evidence;
 
+import static dev.handofffence.ProviderSafety.PROVIDER_KEYED;
 import static dev.handofffence.ProviderSafety.RECONCILE_BEFORE_RETRY;
 import static dev.handofffence.evidence.Bank.Reply.DECLINE;
 import static dev.handofffence.evidence.Bank.Reply.PAY;
@@ -13,6 +14,7 @@ import dev.handofffence.Effect;
 import dev.handofffence.Evidence;
 import dev.handofffence.Outcome;
 import dev.handofffence.WorkState;
+import dev.handofffence.evidence.Shop.Notification;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -58,18 +60,67 @@ class ResendCheckTest {
     assertThat(shop.state(ORDER)).isEqualTo(WorkState.PENDING);
   }
 
+  /** No regular lookup runs, as if the provider's search had failed right after the check. */
   @Test
-  void returnedPayment_stopsTheSend_andOutlastsItsLateWebhook() {
+  void payment_isRecordedWithTheStop_soThatNoRetryRepeatsAnExpiredKey() {
+    shop.deploy(PROVIDER_KEYED);
+    shop.attempt(ORDER, PAY_THEN_TIME_OUT);
+    shop.advance(Duration.ofDays(2));
+    shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
+
+    shop.run();
+    shop.retry(Shop.byContract());
+    shop.run();
+
+    assertThat(shop.bank.charges(ORDER)).isOne();
+    assertThat(shop.work(ORDER).result()).contains("receipt");
+    assertThat(shop.callbacks(ORDER))
+        .containsExactly(new Notification(WorkState.SUCCEEDED, Effect.YES));
+    assertThat(shop.conflicts(ORDER)).isEmpty();
+  }
+
+  @Test
+  void successWithoutAReference_isRecordedWithTheStop() {
+    shop.namesSuccesses = false;
+    shop.attempt(ORDER, PAY_THEN_TIME_OUT);
+    shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
+
+    shop.run();
+
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
+    assertThat(shop.conflicts(ORDER)).isEmpty();
+  }
+
+  @Test
+  void pendingPayment_getsItsTimeoutWithTheStop() {
+    shop.attempt(ORDER, TIME_OUT);
+    shop.reconciler = (_, _) -> Outcome.pending("de_1", Duration.ofDays(14));
+    shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
+
+    shop.run();
+    shop.advance(Duration.ofDays(13));
+    assertThat(shop.work(ORDER).reference()).contains("de_1");
+    assertThat(shop.list(Shop.byContract().needingAttention())).isEmpty();
+
+    shop.advance(Duration.ofDays(2));
+    assertThat(shop.list(Shop.byContract().needingAttention())).hasSize(1);
+  }
+
+  @Test
+  void returnedPayment_endsTheJob_andOutlastsItsLateWebhook() {
     shop.attempt(ORDER, PAY_THEN_TIME_OUT);
     Bank.Operation payment = shop.bank.operations(ORDER).getFirst();
     shop.reconciler = (_, _) -> Outcome.reversed("closed_account", payment.reference);
-
     shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
-    shop.settle();
-    assertThat(shop.bank.requests(ORDER)).isOne();
 
+    shop.run();
     shop.webhook(payment);
-    assertThat(shop.effect(ORDER)).isNotEqualTo(Effect.YES);
+    shop.settle();
+
+    assertThat(shop.bank.requests(ORDER)).isOne();
+    assertThat(shop.callbacks(ORDER))
+        .containsExactly(new Notification(WorkState.FAILED, Effect.NO));
+    assertThat(shop.work(ORDER).code()).contains("closed_account");
   }
 
   @Test
@@ -78,9 +129,8 @@ class ResendCheckTest {
     Bank.Operation payment = shop.bank.operations(ORDER).getFirst();
     shop.reconciler = (_, _) -> Outcome.reversed("closed_account", payment.reference);
     shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
-    shop.settle();
+    shop.run();
 
-    shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
     shop.retry(shop.byId(ORDER).includingRejected());
     shop.settle();
 

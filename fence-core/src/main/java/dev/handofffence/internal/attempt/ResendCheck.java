@@ -19,6 +19,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -43,11 +44,12 @@ final class ResendCheck {
     this.config = config;
   }
 
-  /** Whether the job needs this check, and the reconciler finds a payment. */
-  <P, R> boolean findsPayment(Registration<P, R> registration, RunningWork<P, R> work) {
+  /** Returns the reconciler's answer if it has found a payment, and null if the job may send. */
+  <P, R> @Nullable Evidence<R> findPayment(
+      Registration<P, R> registration, RunningWork<P, R> work) {
     WorkReconciler<P, R> reconciler = registration.reconciler();
     if (reconciler == null || !work.attempt.work().needsLookup()) {
-      return false;
+      return null;
     }
     String contract = registration.contract().name();
     Semaphore free =
@@ -57,7 +59,7 @@ final class ResendCheck {
     }
     // A short lease can be all the time that the attempt has, so half is left for the send.
     Duration limit = work.attempt.leaseDuration().dividedBy(2);
-    var call = new FutureTask<>(() -> ask(reconciler, work, limit));
+    var call = new FutureTask<@Nullable Evidence<R>>(() -> ask(reconciler, work, limit));
     Threads.start(
         "resend-check",
         () -> {
@@ -74,11 +76,11 @@ final class ResendCheck {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       work.attempt.cancel(); // so that the job is requeued
-      return false;
+      return null;
     }
   }
 
-  private static <P, R> boolean ask(
+  private static <P, R> @Nullable Evidence<R> ask(
       WorkReconciler<P, R> reconciler, RunningWork<P, R> work, Duration limit) throws Exception {
     BoundScope scope = work.bindScope();
     try (scope;
@@ -86,7 +88,9 @@ final class ResendCheck {
       CancellationToken token = timeout.cancelAfter(limit).token();
       Evidence<R> found = SendCheck.exempt(() -> reconciler.reconcile(work, token));
       return found != null
-          && (found.isApplied() || found.isPending() || hasNewReversal(found, work));
+              && (found.isApplied() || found.isPending() || hasNewReversal(found, work))
+          ? found
+          : null;
     }
   }
 
@@ -101,9 +105,10 @@ final class ResendCheck {
         .anyMatch(reference -> !work.attempt.work().reversed().contains(reference));
   }
 
-  private boolean sendsUnchecked(String contract, RunningWork<?, ?> work, String reason) {
+  private <R> @Nullable Evidence<R> sendsUnchecked(
+      String contract, RunningWork<?, ?> work, String reason) {
     String cause = "The reconciler of " + contract + " could not check \"ruled out\": " + reason;
     config.failures().log(LOG, Level.WARN, cause, "Job " + work.workId() + ": " + cause);
-    return false;
+    return null;
   }
 }

@@ -6,6 +6,7 @@ import dev.handofffence.internal.lifecycle.Cause;
 import dev.handofffence.internal.lifecycle.Exit;
 import dev.handofffence.internal.store.Claim;
 import java.time.Duration;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param delay how long to delay the job after a snoozed or throttled attempt. For a pending exit,
  *     how long to wait for the provider's outcome.
  * @param reference the provider's ID of the operation, if the attempt has named one
+ * @param found what the lookup before a resend has found, if that has stopped the attempt
  */
 @SuppressWarnings("ArrayRecordComponent") // The array is never modified or compared.
 public record AttemptOutcome(
@@ -25,14 +27,18 @@ public record AttemptOutcome(
     @Nullable String code,
     byte @Nullable [] result,
     @Nullable Duration delay,
-    @Nullable String reference) {
+    @Nullable String reference,
+    Cause.Found found) {
 
   public Claim claim() {
     return work.claim();
   }
 
   JobKey job() {
-    return JobKey.of(claim().scopeKey(), claim().workId()).naming(reference);
+    Stream<String> ofLookup =
+        found.operations().stream().flatMap(it -> Stream.ofNullable(it.reference()));
+    return JobKey.of(claim().scopeKey(), claim().workId())
+        .naming(Stream.concat(Stream.ofNullable(reference), ofLookup).toList());
   }
 
   Cause.Ended toCause(boolean isOfActiveEpoch) {
@@ -48,7 +54,8 @@ public record AttemptOutcome(
         delay,
         reference,
         StoredFact.meansStopped(code),
-        StoredFact.meansRepeat(code));
+        StoredFact.meansRepeat(code),
+        found);
   }
 
   /** Omits application data. */

@@ -220,7 +220,8 @@ class StoredJobTest {
         exit == Exit.PENDING ? Duration.ofDays(1) : null,
         reference,
         /* wasStopped= */ false,
-        /* followsRepeat= */ false);
+        /* followsRepeat= */ false,
+        Cause.Found.NOTHING);
   }
 
   private void apply(Cause cause) throws SQLException {
