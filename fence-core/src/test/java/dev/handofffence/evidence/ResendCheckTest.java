@@ -107,6 +107,55 @@ class ResendCheckTest {
   }
 
   @Test
+  void requestThatIsAcceptedWithoutAnId_isNotRepeatedWithAnExpiredKey() {
+    shop.deploy(PROVIDER_KEYED);
+    shop.attempt(ORDER, PAY_THEN_TIME_OUT);
+    shop.advance(Duration.ofDays(2));
+    shop.reconciler = (_, _) -> Outcome.accepted(Duration.ofDays(5));
+    shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
+
+    shop.run();
+    assertThat(shop.retry(Shop.byContract()).changed()).isZero();
+    assertThat(shop.state(ORDER)).isEqualTo(WorkState.PENDING);
+
+    shop.webhook(shop.bank.operations(ORDER).getFirst());
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.YES);
+    assertThat(shop.conflicts(ORDER)).isEmpty();
+  }
+
+  @Test
+  void returnBesideAnUnreadableOperation_leavesTheJobUnknown() {
+    shop.attempt(ORDER, TIME_OUT);
+    shop.reconciler =
+        (_, _) ->
+            Evidence.allOf(List.of(Outcome.reversed("closed_account", "a"), Outcome.unknown()));
+    shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
+
+    shop.settle();
+
+    assertThat(shop.bank.requests(ORDER)).isOne();
+    assertThat(shop.effect(ORDER)).isEqualTo(Effect.UNKNOWN);
+  }
+
+  /** The report can arrive after another attempt has taken the declined operation up again. */
+  @Test
+  void decline_isNotRecorded() {
+    shop.attempt(ORDER, TIME_OUT);
+    shop.reconciler =
+        (_, _) ->
+            Evidence.allOf(
+                List.of(
+                    Outcome.rejected("no_funds", "a"), Outcome.reversed("closed_account", "b")));
+    shop.resolve(shop.byId(ORDER), Evidence.ruledOut());
+
+    shop.run();
+
+    assertThat(shop.details(ORDER).outcomes())
+        .flatMap(it -> it.reference().stream().toList())
+        .containsExactly("b");
+  }
+
+  @Test
   void returnedPayment_endsTheJob_andOutlastsItsLateWebhook() {
     shop.attempt(ORDER, PAY_THEN_TIME_OUT);
     Bank.Operation payment = shop.bank.operations(ORDER).getFirst();
