@@ -10,6 +10,7 @@ import static dev.handofffence.generated.Tables.WORK;
 import static dev.handofffence.generated.Tables.WORKER;
 import static dev.handofffence.generated.Tables.WORK_STATE;
 import static dev.handofffence.internal.sql.Conditions.findsRow;
+import static dev.handofffence.internal.sql.Conditions.isTrue;
 import static dev.handofffence.internal.store.ScopedSql.BATCH_SCOPES;
 import static dev.handofffence.internal.store.ScopedSql.BATCH_SCOPE_KEY;
 import static dev.handofffence.internal.store.ScopedSql.BATCH_SCOPE_KEYS;
@@ -114,11 +115,10 @@ public final class WorkViewSql {
 
   private static final Field<String> AWAITED_WORKER = awaitedWorker().as("awaited_worker");
 
+  /** Without IS TRUE, the subquery would also run for each job that was never looked up. */
   private static final Field<String> LOOKUP_RESULT =
       when(
-              WORK_STATE
-                  .LOOKUP_RESULT
-                  .eq(inline(LookupResult.not_found))
+              isTrue(WORK_STATE.LOOKUP_RESULT.eq(inline(LookupResult.not_found)))
                   .and(
                       field(
                           select(DISPATCH.LOOKUP_RULED_OUT)
